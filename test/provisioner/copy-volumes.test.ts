@@ -65,9 +65,12 @@ void t.test('a volume is copied to an S3 bucket when its night comes, and anothe
     onCopied: async () => undefined,
   };
   const running = runCopies(options, stop.signal);
-  while (clock.sleeping === 0) await new Promise((resolve) => setImmediate(resolve));
-  t.same([events, bucket.objects.size], [[], 0], 'not in the evening');
-  await clock.advance(60_000);
+  for (const secondsLeft of [45, 15]) {
+    // Each look reads the real disk. A clock that moved on meanwhile would never wake the next look.
+    while (clock.sleeping === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    t.same([events, bucket.objects.size], [[], 0], `not ${secondsLeft} s before its time`);
+    await clock.advance(30_000);
+  }
   while (events.length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
   t.match(events[0], /^Copied: copied as photos@[0-9a-f]{8} to s3:.*, and checked$/);
   t.ok(bucket.objects.has('default_photos/config'));
