@@ -9,6 +9,8 @@ interface Sleeper {
 export interface FakeClock extends Clock {
   /** Moves time on, waking each sleeper when its moment has come, in order, and lets what they started settle. */
   advance(ms: number): Promise<void>;
+  /** Waits until somebody sleeps. Work on a real disk outlasts `advance`, and a sleep that begins after it is never woken. */
+  untilAsleep(): Promise<void>;
   /** How many are asleep. */
   readonly sleeping: number;
 }
@@ -52,6 +54,9 @@ export function createFakeClock(startMs = Date.UTC(2026, 0, 1)): FakeClock {
       }
       now = end;
       await settle();
+    },
+    async untilAsleep() {
+      while (sleepers.size === 0) await new Promise((resolve) => setTimeout(resolve, 2));
     },
     get sleeping() {
       return sleepers.size;

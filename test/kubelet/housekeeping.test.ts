@@ -13,7 +13,7 @@ import { planMirrors } from '../../src/kubelet/mirror-pods.ts';
 import { mirrorOf } from '../../src/kubelet/pod-identity.ts';
 import { staticPod } from '../../src/kubelet/static-pod.ts';
 import { runStaticPods } from '../../src/kubelet/static-pods.ts';
-import { createFakeClock, settle } from '../fake/clock.ts';
+import { createFakeClock } from '../fake/clock.ts';
 import { FakeRuntime } from '../fake/cri.ts';
 import { manualProcesses } from '../fake/cri-process.ts';
 import { made, sandboxOf } from './runtime-state.ts';
@@ -108,8 +108,9 @@ void t.test('runLogRotation() finds the logs of running containers without askin
   const stop = new AbortController();
   const options = { runtime, clock, log: silentLog, podLogsDir, sizeMax: 10, filesMax: 3 };
   const running = runLogRotation(options, stop.signal);
+  await clock.untilAsleep();
   await clock.advance(10_000);
-  for (let i = 0; i < 200 && (await readdir(folder)).length < 2; i += 1) await settle();
+  await clock.untilAsleep();
   t.same((await readdir(folder)).toSorted(), ['2.log', '2.log.20260101-000010']);
   stop.abort();
   await running;
@@ -178,10 +179,10 @@ void t.test('runStaticPods() runs one pod of a name, the manifest and not its co
   const log = { ...silentLog, warn: (_: string, fields?: object) => problems.push(fields) };
   const onPods = (pods: readonly Pod[]): unknown => found.push(pods);
   const running = runStaticPods({ folder, nodeName: 'w1', clock, log, onPods }, stop.signal);
-  for (let i = 0; i < 200 && found.length === 0; i += 1) await settle();
+  await clock.untilAsleep();
   for (let looks = 0; looks < 3; looks += 1) {
     await clock.advance(20_000);
-    for (let i = 0; i < 20; i += 1) await settle();
+    await clock.untilAsleep();
   }
   stop.abort();
   await running;
