@@ -4,7 +4,8 @@ import { basename, dirname, join } from 'node:path';
 import { errorText } from '../api/error-text.ts';
 import { VOLUME_DISK } from '../api/local-volume.ts';
 import type { PersistentVolume } from '../api/objects.ts';
-import { mountFileSystem, unmountBelow } from '../host/mount.ts';
+import { unmountBelow } from '../host/mount.ts';
+import { mountNfs, nfsSource } from '../host/nfs-mount.ts';
 import { diskIdOf } from './volume-disk.ts';
 import { FolderError } from './volume-folders.ts';
 
@@ -21,8 +22,7 @@ export async function onShare(
   signal: AbortSignal,
 ): Promise<void> {
   const { nfs = { server: '', path: '' }, mountOptions = [] } = volume.spec ?? {};
-  const server = nfs.server.includes(':') ? `[${nfs.server}]` : nfs.server;
-  const source = `${server}:${dirname(nfs.path)}`;
+  const share = { server: nfs.server, path: dirname(nfs.path), options: mountOptions };
   // One for each volume: several are worked on at once.
   const path = join(
     runDir,
@@ -35,8 +35,8 @@ export async function onShare(
   await mkdir(path, { recursive: true, mode: 0o700 });
   try {
     await unmountBelow(path);
-    await mountFileSystem({ type: 'nfs', source, path, options: mountOptions }, signal).catch((error: unknown) => {
-      throw new FolderError(`${source} cannot be mounted: ${errorText(error)}`, { cause: error });
+    await mountNfs(share, path, signal).catch((error: unknown) => {
+      throw new FolderError(`${nfsSource(share)} cannot be mounted: ${errorText(error)}`, { cause: error });
     });
     const annotations = { ...volume.metadata?.annotations, [VOLUME_DISK]: await diskIdOf(path) };
     const local = { path: join(path, basename(nfs.path)) };

@@ -1,5 +1,5 @@
 import type { PersistentVolume } from '../../api/objects.ts';
-import { mountFileSystem } from '../../host/mount.ts';
+import { mountNfs } from '../../host/nfs-mount.ts';
 import { mountOnce, unmountVolume } from './mounted-directory.ts';
 import { volumeDirectory } from './volume-directory.ts';
 import type { PersistentPlugin, VolumeHost, VolumePlugin } from './volume-plugin.ts';
@@ -16,9 +16,8 @@ export function nfsPlugin(host: VolumeHost): VolumePlugin & PersistentPlugin {
     options: readonly string[],
     signal: AbortSignal,
   ): Promise<string> => {
-    const source = `${share.server.includes(':') ? `[${share.server}]` : share.server}:${share.path}`;
     const all = share.readOnly === true ? [...options, 'ro'] : options;
-    await mountOnce(path, async () => mountFileSystem({ type: 'nfs', source, path, options: all }, signal));
+    await mountOnce(path, async () => mountNfs({ ...share, options: all }, path, signal));
     return path;
   };
   return {
