@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorText } from '../api/error-text.ts';
 import { isDeleting } from '../api/object-facts.ts';
@@ -7,6 +7,7 @@ import { annotationOf } from '../api/persistent-volume.ts';
 import { copiesOf, COPY_ASKED, COPY_FROM, COPY_SCHEDULE, copySchedule, parseCopyName } from '../api/volume-copies.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
 import type { Clock } from '../host/clock.ts';
+import type { Doorbell } from '../host/doorbell.ts';
 import { writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../host/log.ts';
 import { type HookOptions, withHooks } from './copy-hooks.ts';
@@ -20,6 +21,8 @@ export interface CopyOptions extends CopyTargetOptions, HookOptions {
   readonly log: Log;
   readonly recorder: EventRecorder;
   readonly volumes: () => readonly PersistentVolume[];
+  /** Rung when somebody asks for a copy now. */
+  readonly asked: Doorbell;
   /** Told when something has been copied. */
   readonly onCopied: (signal: AbortSignal) => Promise<void>;
 }
@@ -44,7 +47,7 @@ export async function runCopies(options: CopyOptions, signal: AbortSignal): Prom
       failed.delete(name);
       if (!(await copyVolume(options, volume, signal)) && !signal.aborted) failed.set(name, clock.nowMs());
     }
-    await clock.sleepMs(LOOK_MS, signal).catch(() => undefined); // rejects only when aborted
+    await options.asked.wait({ ms: LOOK_MS, settleMs: 0, clock }, signal);
   }
 }
 
@@ -90,7 +93,7 @@ export async function fillFrom(
 async function copiedMs({ spec }: PersistentVolume): Promise<number | undefined> {
   const path = spec?.local?.path ?? '';
   return stat(markOf(path)).then(
-    ({ mtimeMs }) => mtimeMs,
+    ({ mtimeMs }) => Math.round(mtimeMs),
     () => undefined,
   );
 }
@@ -121,6 +124,8 @@ async function copyVolume(options: CopyOptions, volume: PersistentVolume, signal
     const id = await withHooks(options, { namespace, claim }, copy, signal);
     await tidyCopies(repository, clock.nowMs(), signal);
     await writeFileAtomic(markOf(path), `${id}\n`, 0o644);
+    // A copy is as old as its start: whoever has asked since then wants what was written meanwhile.
+    await utimes(markOf(path), new Date(startMs), new Date(startMs));
     const tookSeconds = Math.ceil((clock.nowMs() - startMs) / 1000);
     const message = `copied as ${claim}@${id.slice(0, 8)} to ${repository.url} in ${tookSeconds} s, and checked`;
     recorder.record(claimRef, 'Normal', 'Copied', message);

@@ -4,6 +4,8 @@ import { FOLDER_FINALIZER, VOLUME_NODE } from '../api/local-volume.ts';
 import { isDeleting } from '../api/object-facts.ts';
 import type { PersistentVolume } from '../api/objects.ts';
 import { ignoring } from '../api/status.ts';
+import { annotationOf } from '../api/persistent-volume.ts';
+import { COPY_ASKED } from '../api/volume-copies.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createEventRecorder, referenceTo } from '../client/event-recorder.ts';
 import { createInformer } from '../client/informer.ts';
@@ -11,6 +13,7 @@ import { persistentVolumes } from '../client/resources.ts';
 import { type ControllerOptions, runController } from '../client/run-controller.ts';
 import { createWorkQueue, type WorkQueue } from '../client/work-queue.ts';
 import type { Clock } from '../host/clock.ts';
+import { Doorbell } from '../host/doorbell.ts';
 import type { Log } from '../host/log.ts';
 import { runTogether } from '../host/run-together.ts';
 import { runCopyServer } from './copy-server.ts';
@@ -56,6 +59,7 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
     log,
     recorder,
     volumes,
+    asked: new Doorbell(),
     onCopied: async (stop) => notices.tell(stop),
   };
   const folder = (): string | undefined => (notices.root === undefined ? undefined : join(notices.root, COPIES));
@@ -87,7 +91,8 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
   const queueFor = (name: string): WorkQueue => createWorkQueue({ name, clock, log, maxDelayMs: AGAIN_MS });
   // A file server that hangs holds up its own volumes alone.
   const [onDisk, onServers] = [queueFor('local-volumes'), queueFor('nfs-volumes')];
-  informer.onChange((_before, now) => {
+  informer.onChange((before, now) => {
+    if (before && now && annotationOf(before, COPY_ASKED) !== annotationOf(now, COPY_ASKED)) copying.asked.ring();
     if (now !== undefined) (now.spec?.nfs === undefined ? onDisk : onServers).add(now.metadata?.name ?? '');
   });
   const reconcile = async (queue: WorkQueue, name: string, stop: AbortSignal): Promise<void> => {

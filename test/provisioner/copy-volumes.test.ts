@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import t from 'tap';
 import { copySchedule } from '../../src/api/volume-copies.ts';
 import { secrets } from '../../src/client/resources.ts';
+import { Doorbell } from '../../src/host/doorbell.ts';
 import { silentLog } from '../../src/host/log.ts';
-import { type CopyOptions, fillFrom, runCopies } from '../../src/provisioner/copy-volumes.ts';
+import { type CopyOptions, copyTimes, fillFrom, runCopies } from '../../src/provisioner/copy-volumes.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 import { startS3Bucket } from '../fake/s3-server.ts';
@@ -62,18 +63,23 @@ void t.test('a volume is copied to an S3 bucket when its night comes, and anothe
       run: async () => undefined,
     },
     volumes: () => [volume],
+    asked: new Doorbell(),
     onCopied: async () => undefined,
   };
   const running = runCopies(options, stop.signal);
   for (const secondsLeft of [45, 15]) {
-    // Each look reads the real disk. A clock that moved on meanwhile would never wake the next look.
-    while (clock.sleeping === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    await clock.untilAsleep();
     t.same([events, bucket.objects.size], [[], 0], `not ${secondsLeft} s before its time`);
     await clock.advance(30_000);
   }
   while (events.length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
   t.match(events[0], /^Copied: copied as photos@[0-9a-f]{8} to s3:.*, and checked$/);
   t.ok(bucket.objects.has('default_photos/config'));
+  t.same(
+    await copyTimes([volume]),
+    { default_photos: new Date(nightMs + 15_000).toISOString() },
+    'as old as its start',
+  );
   stop.abort();
   await running;
 

@@ -16,7 +16,7 @@ import {
 import type { Clock } from '../../host/clock.ts';
 import type { Log } from '../../host/log.ts';
 import { runTogether } from '../../host/run-together.ts';
-import { Doorbell } from '../doorbell.ts';
+import { Doorbell } from '../../host/doorbell.ts';
 import { publishSlice } from '../publish-slice.ts';
 import { readAcmeSettings } from './acme/acme-settings.ts';
 import { CertificateKeeper } from './acme/certificate-keeper.ts';

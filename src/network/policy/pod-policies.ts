@@ -10,7 +10,7 @@ import { runTogether } from '../../host/run-together.ts';
 import { TableCommands } from '../../nft/command.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import type { Fragment } from '../../nft/table.ts';
-import { Doorbell } from '../doorbell.ts';
+import { Doorbell } from '../../host/doorbell.ts';
 import { INGRESS_SERVICE } from '../ingress/publish-ingress.ts';
 import { planPolicies, type PolicyPod } from './policy-plan.ts';
 import { policyTable } from './policy-table.ts';

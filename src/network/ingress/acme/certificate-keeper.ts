@@ -6,7 +6,7 @@ import { secrets } from '../../../client/resources.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Log } from '../../../host/log.ts';
 import { createKey, createSigningRequest, readCertificate } from '../../../host/pki.ts';
-import { Doorbell } from '../../doorbell.ts';
+import { Doorbell } from '../../../host/doorbell.ts';
 import { AcmeClient, type Challenge, thumbprintOf } from './acme-client.ts';
 import type { AcmeSettings } from './acme-settings.ts';
 import { isDue, type PresentCertificate, type WantedCertificate } from './certificate-plan.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from './clock.ts';
 
 /** Wakes a loop that waits for changes. A ring while nobody waits ends the next wait at once. */
 export class Doorbell {
