@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, cp, mkdir, mkdtemp, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { exec, execAny, ExecError } from '../../host/exec.ts';
 import type { ShelfFile } from '../shelf/shelf-file.ts';
 import { bootPartition } from './boot-partition.ts';
@@ -22,7 +22,7 @@ export interface SharedFiles {
   readonly release: string;
   readonly packages: string;
   readonly images: Buffer;
-  readonly script: string;
+  readonly scripts: readonly string[];
 }
 
 /** A slow disk, and an image of some GB. */
@@ -59,7 +59,7 @@ export async function addSharedFiles(card: CardImage, files: SharedFiles): Promi
     for (const name of await readdir(files.packages))
       await symlink(join(files.packages, name), join(to, 'packages', name));
     await writeFile(join(to, 'images.tar'), files.images);
-    await cp(files.script, join(to, 'setup-board.sh'));
+    for (const script of files.scripts) await cp(script, join(to, basename(script)));
     await copyOver(card, folder, ['bramble']);
   });
 }

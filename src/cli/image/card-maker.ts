@@ -72,8 +72,8 @@ export async function openCardMaker(flags: CardFlags, work: string, progress: Pr
     try {
       await unpackImage(source, work);
       const opened = await openCardImage(work);
-      const script = join(PACKAGE_FOLDER, 'src/cli/image/setup-board.sh');
-      await addSharedFiles(opened, { release, packages, script, images: ociArchive([pauseImage(architecture)]) });
+      const scripts = ['setup-board.sh', 'root-quotas.sh'].map((name) => join(PACKAGE_FOLDER, 'src/cli/image', name));
+      await addSharedFiles(opened, { release, packages, scripts, images: ociArchive([pauseImage(architecture)]) });
       return opened;
     } catch (error) {
       await rm(work, { force: true });

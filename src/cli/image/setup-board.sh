@@ -116,6 +116,10 @@ setup() {
   mkdir -p "$work"
   if [ -d "$card/keys" ]; then
     set_clock
+    if sh "$card/root-quotas.sh" arrange; then
+      say 'preparing the card for volumes: starting again'
+      return
+    fi
     say 'setting up this board: some minutes, then it starts again by itself'
     [ ! -e "$card/user" ] || make_user
     systemctl enable ssh

@@ -23,3 +23,7 @@ bramble_watchdog_seconds: 60
 
 # Whether this may restart a board so that a change of its kernel's command line takes effect.
 bramble_may_reboot: true
+
+# Whether disks of /etc/fstab get project quotas where no data is at risk (files/project-quotas.sh): a claim's size is then a
+# hard limit.
+bramble_project_quotas: true

@@ -130,3 +130,9 @@
     force: true
   loop: [dphys-swapfile.service, rpi-resize-swap-file.service, systemd-zram-setup@zram0.service, swap.target]
   when: bramble_swap_off | bool
+
+- name: Disks hold volumes to their sizes
+  ansible.builtin.script: project-quotas.sh
+  register: board_quotas
+  changed_when: "'holds volumes' in board_quotas.stdout"
+  when: bramble_project_quotas | bool
