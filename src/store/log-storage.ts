@@ -8,6 +8,10 @@ import { EntryBytes } from './log/entry-bytes.ts';
 import { BOARD_SIZES } from './member-sizes.ts';
 import type { MemberSizes } from './member-sizes.ts';
 
+const LOOK_MS = 5000;
+/** The share of `keptBytes` that a quiet member keeps; it is quiet when that share of this comes between two looks. */
+const QUIET_SHARE = 1 / 8;
+
 /** The log as Raft reads it: the newest part of it, in memory; the disk holds the same for the next start. */
 export class LogStorage implements Storage {
   readonly #memory = new MemoryStorage();
@@ -15,6 +19,8 @@ export class LogStorage implements Storage {
   readonly #makeSnapshot: () => Snapshot;
   readonly #sizes: MemberSizes;
   #bytes = 0;
+  #appendedBytes = 0;
+  #looked = { atMs: 0, appendedBytes: 0 };
 
   /** @param makeSnapshot captures the present state, for a member that lags */
   constructor(makeSnapshot: () => Snapshot, sizes = BOARD_SIZES) {
@@ -66,7 +72,9 @@ export class LogStorage implements Storage {
   }
 
   append(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#bytes += entrySize(entry);
+    const bytes = entries.reduce((sum, entry) => sum + entrySize(entry), 0);
+    this.#bytes += bytes;
+    this.#appendedBytes += bytes;
     this.#memory.append(entries.map((entry) => this.#bytesOfEntries.keep(entry)));
   }
 
@@ -78,8 +86,19 @@ export class LogStorage implements Storage {
 
   /** Drops applied entries beyond what is kept for members that lag. */
   trim(applied: Index): void {
-    const { keptBytes, trimBytes } = this.#sizes;
-    if (this.#bytes < trimBytes) return;
+    if (this.#bytes >= this.#sizes.trimBytes) this.#keep(this.#sizes.keptBytes, applied);
+  }
+
+  /** Keeps less while little is written: a member then lags by minutes before it lags by that much. */
+  tick(nowMs: number, applied: Index): void {
+    if (nowMs - this.#looked.atMs < LOOK_MS) return;
+    const quietBytes = this.#sizes.keptBytes * QUIET_SHARE;
+    const isQuiet = this.#appendedBytes - this.#looked.appendedBytes < quietBytes * QUIET_SHARE;
+    this.#looked = { atMs: nowMs, appendedBytes: this.#appendedBytes };
+    if (isQuiet && this.#bytes > quietBytes) this.#keep(quietBytes, Math.min(applied, this.lastIndex()));
+  }
+
+  #keep(keptBytes: number, applied: Index): void {
     const first = this.#memory.firstIndex();
     const all = this.#memory.entries(first, applied + 1, Infinity) ?? [];
     let kept = 0;

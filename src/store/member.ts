@@ -302,6 +302,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     this.#proposer.tick(nowMs);
     this.#barrier.tick(nowMs);
     this.#leases.tick(nowMs);
+    this.#storage.tick(nowMs, this.#applier.index);
     this.#peers.keepOpen();
     if (this.#softState.lead !== 0) this.#record.publish(this.state.members);
   }

@@ -62,7 +62,9 @@ export class EtcdClient {
 
   /** Compares, then does one of two lists of operations, as one revision. */
   async txn(request: Partial<TxnRequest>, options?: CallOptions): Promise<TxnResponse> {
-    return this.#unary(false, KV.txn, request, options);
+    const { success = [], failure = [] } = request;
+    const isRead = [...success, ...failure].every(({ requestRange }) => requestRange !== undefined);
+    return this.#unary(isRead, KV.txn, request, options);
   }
 
   /** Forgets the history before `revision`. */

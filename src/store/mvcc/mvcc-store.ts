@@ -1,9 +1,9 @@
 import { EtcdError } from '../etcd-api/etcd-error.ts';
 import { ChangeLog } from './change-log.ts';
-import { isTombstone, keptAt, visibleAt } from './key-history.ts';
+import { keptAt, visibleAt } from './key-history.ts';
 import type { Key, Version } from './key-history.ts';
 import { KeyIndex } from './key-index.ts';
-import { EMPTY_VALUE, ValueHeap, valueBytes } from './value-heap.ts';
+import { ValueHeap } from './value-heap.ts';
 
 /** A range of keys: one key, [key, end), or everything from key on. */
 export interface KeyRange {
@@ -180,7 +180,7 @@ export class MvccStore {
   #add(stored: StoredVersion, isChange = true): Version {
     const history = this.#index.getOrAdd(stored.key);
     const { main, sub, create, version, lease } = stored;
-    const value = stored.value.length === 0 ? EMPTY_VALUE : this.#values.store(stored.value);
+    const value = this.#values.store(stored.key, stored.value);
     const added: Version = { history, main, sub, create, version, lease, value };
     // Most keys are written once between compactions, and an array that was pushed to has room for 17.
     if (history.versions.length === 0) history.versions = [added];
@@ -198,10 +198,7 @@ export class MvccStore {
 
   #moveOutOfSparseSlabs(): void {
     this.visitAll((version) => {
-      if (isTombstone(version) || version.value.length === 0 || !this.#values.isInSparseSlab(version.value)) return;
-      const old = version.value;
-      version.value = this.#values.store(valueBytes(old));
-      this.#values.release(old);
+      if (this.#values.isInSparseSlab(version.value)) version.value = this.#values.move(version.value);
     });
   }
 }
