@@ -22,6 +22,8 @@ export interface HttpRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** A watch, which holds its stream for minutes. */
+  readonly isLasting?: boolean;
 }
 
 /** The head of an answer; its body comes as it is read. */
@@ -54,6 +56,9 @@ const LOOPBACK_FACTOR = 5;
 /** How long the open requests may go on after the server's GOAWAY. */
 const DRAIN_MAX_MS = 10_000;
 
+/** The share of a connection's streams that watches may hold. */
+const LASTING_SHARE = 0.8;
+
 /** One HTTP/2 connection to one API server. */
 export class Http2Connection {
   readonly server: string;
@@ -64,6 +69,9 @@ export class Http2Connection {
   readonly #limits: ConnectionLimits;
   #isRetired = false;
   #openStreams = 0;
+  #lastingStreams = 0;
+  /** The server's limit; until it has told, the least that RFC 9113 section 6.5.2 advises. */
+  #streamsMax = 100;
   /** Since when no request is open. */
   #quietSinceMs = performance.now();
   /** Streams above this were not processed, says the server's GOAWAY. */
@@ -85,6 +93,10 @@ export class Http2Connection {
       if (!this.#session.destroyed) this.#session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
     });
     this.#session.on('error', (error) => (this.#error ??= error));
+    this.#session.on(
+      'remoteSettings',
+      ({ maxConcurrentStreams = Infinity }) => (this.#streamsMax = maxConcurrentStreams),
+    );
     this.#session.on('goaway', (_code, lastStreamId) => {
       this.#isRetired = true;
       this.#lastStreamId = lastStreamId;
@@ -159,6 +171,11 @@ export class Http2Connection {
     return !this.#isRetired && !this.#session.closed && !this.#session.destroyed;
   }
 
+  /** Whether watches hold so many streams that other requests would have to wait behind them. */
+  get isCrowded(): boolean {
+    return this.#lastingStreams >= Math.max(1, this.#streamsMax * LASTING_SHARE);
+  }
+
   /** Whether the server said goodbye. */
   get isGoingAway(): boolean {
     return this.#lastStreamId !== Infinity;
@@ -213,6 +230,10 @@ export class Http2Connection {
       { endStream: body === undefined },
     );
     this.#opened();
+    if (request.isLasting === true) {
+      this.#lastingStreams += 1;
+      stream.once('close', () => (this.#lastingStreams -= 1));
+    }
     const onAbort = (): void => stream.close(constants.NGHTTP2_CANCEL);
     signal.addEventListener('abort', onAbort, { once: true });
     if (body !== undefined) stream.end(body);

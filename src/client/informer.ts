@@ -1,9 +1,11 @@
 import type { KubeObject } from '../api/objects.ts';
 import { systemClock, type Clock } from '../host/clock.ts';
 import { createLog, type Log } from '../host/log.ts';
+import { unlessAborted } from '../host/until-aborted.ts';
 import type { ApiClient, Resource } from './api-client.ts';
 import { IndexedCache, type IndexFunction } from './indexed-cache.ts';
 import { runReflector } from './reflector.ts';
+import { shareParts } from './share-parts.ts';
 
 /** A read-only cache of the server's objects of one kind. Objects in it are shared: never change one. */
 export interface Lister<T extends KubeObject> {
@@ -99,16 +101,13 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
 
   async synced(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const aborted = Promise.withResolvers<undefined>();
-    const onAbort = (): void => aborted.reject(signal.reason as Error);
-    signal.addEventListener('abort', onAbort, { once: true });
-    await Promise.race([this.#firstList.promise, aborted.promise]);
-    signal.removeEventListener('abort', onAbort);
+    await unlessAborted(this.#firstList.promise, signal);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { namespace, labelSelector, fieldSelector, transform = dropManagedFields } = this.#options;
     const cache = this.#cache;
+    let latest: T | undefined;
     await runReflector<T>(
       {
         client: this.#client,
@@ -120,11 +119,19 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
         },
         sink: {
           moved: (resourceVersion) => (this.#version = Number(resourceVersion)),
+          slim: (object) => {
+            const { namespace = '', name = '' } = object.metadata ?? {};
+            const before = cache.get(namespace, name);
+            const kept = transform(object);
+            // What has just changed in this object, its condition for one, has often just changed in the last one too.
+            latest = shareParts(before === undefined ? kept : shareParts(kept, before), latest);
+            return latest;
+          },
           replace: (objects) => {
-            cache.replace(objects.map(transform));
+            cache.replace(objects);
             this.#firstList.resolve(undefined);
           },
-          put: (object) => cache.put(transform(object)),
+          put: (object) => cache.put(object),
           remove: (namespace, name, last) => cache.remove(namespace, name, last),
         },
         clock: this.#options.clock ?? systemClock,
@@ -147,6 +154,9 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
 }
 
 function dropManagedFields<T extends KubeObject>(object: T): T {
-  if (object.metadata?.managedFields !== undefined) delete object.metadata.managedFields;
+  if (object.metadata?.managedFields === undefined) return object;
+  // `delete` would turn the rest into a hash table, of several times the size.
+  const { managedFields: _dropped, ...metadata } = object.metadata;
+  object.metadata = metadata;
   return object;
 }

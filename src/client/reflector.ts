@@ -8,6 +8,8 @@ import type { ApiClient, Resource } from './api-client.ts';
 export interface ReflectorSink<T extends KubeObject> {
   /** All up to this resourceVersion is known with what comes next: a list, an event, or nothing. */
   moved(resourceVersion: string): void;
+  /** The form in which an object is kept. Asked page by page, so that no whole list is ever held as it came. */
+  slim(object: T): T;
   replace(objects: readonly T[]): void;
   put(object: T): void;
   remove(namespace: string, name: string, last?: T): void;
@@ -80,7 +82,7 @@ async function listAll<T extends KubeObject>(options: ReflectorOptions<T>, signa
   let items: T[] = [];
   let page = await client.list(resource, { ...scope, limit: pageSize, signal });
   for (;;) {
-    items = items.length === 0 ? page.items : items.concat(page.items);
+    for (const item of page.items) items.push(sink.slim(item));
     const { continue: next = '', resourceVersion = '' } = page.metadata;
     if (next === '') {
       sink.moved(resourceVersion);
@@ -110,7 +112,7 @@ async function watchFrom<T extends KubeObject>(
   for await (const { type, object } of client.watch(resource, watch)) {
     const { namespace = '', name = '', resourceVersion: version = '' } = object.metadata ?? {};
     if (version !== '') moved(version);
-    if (type === 'ADDED' || type === 'MODIFIED') sink.put(object);
+    if (type === 'ADDED' || type === 'MODIFIED') sink.put(sink.slim(object));
     else if (type === 'DELETED') sink.remove(namespace, name, object);
   }
 }

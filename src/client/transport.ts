@@ -2,6 +2,7 @@ import { errorText } from '../api/error-text.ts';
 import { StatusError } from '../api/status.ts';
 import { systemClock, type Clock } from '../host/clock.ts';
 import { createLog, type Log } from '../host/log.ts';
+import { unlessAborted } from '../host/until-aborted.ts';
 import { Credentials, type ClientConfig } from './credentials.ts';
 import {
   Http2Connection,
@@ -76,6 +77,8 @@ export class Transport {
   readonly #limits: ConnectionLimits;
   readonly #closing = new AbortController();
   #connection: Http2Connection | undefined;
+  /** The one in use, and retired ones whose watches go on. */
+  readonly #open = new Set<Http2Connection>();
   #generation = 0;
   #connecting: Promise<Http2Connection> | undefined;
   #refreshedMs: number;
@@ -122,17 +125,17 @@ export class Transport {
 
   /** Sends a request and gives the answer as it comes, until the signal is aborted. @throws StatusError */
   async stream(request: TransportRequest & { readonly signal: AbortSignal }): Promise<HttpAnswer> {
-    return this.#send(request, request.signal, async (answer) => answer);
+    return this.#send({ ...request, isLasting: true }, request.signal, async (answer) => answer);
   }
 
   /** Ends the connection and all requests. */
   close(): void {
     this.#closing.abort();
-    this.#connection?.destroy();
+    for (const connection of this.#open) connection.destroy();
   }
 
   async #send<T>(
-    request: TransportRequest,
+    request: TransportRequest & Pick<HttpRequest, 'isLasting'>,
     signal: AbortSignal,
     finish: (answer: HttpAnswer) => Promise<T>,
   ): Promise<T> {
@@ -140,7 +143,15 @@ export class Transport {
     for (let tries = 1; ; tries += 1) {
       const connection = await this.#connected(signal);
       try {
-        const answer = await connection.request(await this.#withHeaders(request), signal);
+        const sent = { ...(await this.#withHeaders(request)), isLasting: request.isLasting === true };
+        if (connection.isCrowded) {
+          // Its watches go on there. This was no try.
+          this.#left(connection, false);
+          connection.retire();
+          tries -= 1;
+          continue;
+        }
+        const answer = await connection.request(sent, signal);
         const delayMs = this.#retryDelayMs(answer, connection, isRead, tries);
         if (delayMs === undefined) return await finish(answer);
         answer.body.destroy();
@@ -211,7 +222,7 @@ export class Transport {
       if (connection.isUsable) return connection;
     }
     this.#connecting ??= this.#connect().finally(() => (this.#connecting = undefined));
-    return untilAborted(this.#connecting, signal);
+    return unlessAborted(this.#connecting, signal);
   }
 
   async #connect(): Promise<Http2Connection> {
@@ -273,7 +284,11 @@ export class Transport {
     this.#pool.worked(connection.server);
     this.#generation = generation;
     this.#connection = connection;
-    void connection.ended.then(() => this.#left(connection, connection.fault !== undefined));
+    this.#open.add(connection);
+    void connection.ended.finally(() => {
+      this.#open.delete(connection);
+      this.#left(connection, connection.fault !== undefined);
+    });
   }
 
   async #refresh(): Promise<void> {
@@ -297,18 +312,5 @@ async function isReady(connection: Http2Connection): Promise<boolean> {
     return answer.status === 200;
   } catch {
     return false;
-  }
-}
-
-async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  const aborted = Promise.withResolvers<never>();
-  const onAbort = (): void => aborted.reject(signal.reason as Error);
-  // Not thrown right away: nobody else may be waiting for the promise, and its failure would end the process.
-  if (signal.aborted) onAbort();
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([promise, aborted.promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
   }
 }

@@ -12,3 +12,17 @@ export async function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promi
   else signal.addEventListener('abort', onAbort, { once: true });
   return Promise.race([work, promise]).finally(() => signal.removeEventListener('abort', onAbort));
 }
+
+/** Waits for work that others may wait for too. @throws the signal's reason, while the work goes on */
+export async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  const aborted = Promise.withResolvers<never>();
+  const onAbort = (): void => aborted.reject(signal.reason as Error);
+  // Not thrown right away: nobody else may be waiting for the promise, and its failure would end the process.
+  if (signal.aborted) onAbort();
+  signal.addEventListener('abort', onAbort, { once: true });
+  try {
+    return await Promise.race([promise, aborted.promise]);
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
+}
