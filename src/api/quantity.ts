@@ -22,7 +22,9 @@ const NANO = 1_000_000_000n;
 const LENGTH_MAX = 256;
 
 /** A quantity in nano units, rounded up as upstream does below one nano. @throws StatusError BadRequest */
-export function parseNano(quantity: string | number): bigint {
+export const parseNano = remembering(readNano);
+
+function readNano(quantity: string | number): bigint {
   const text = String(quantity);
   const match = text.length > LENGTH_MAX ? null : SHAPE.exec(text);
   if (match === null) throw new StatusError('BadRequest', WRONG);
@@ -48,8 +50,8 @@ export const parseMilli = remembering((quantity) => Number(divideUp(parseNano(qu
 /** All pods of a cluster have a few quantities between them. Forgotten at once when there are more. */
 const REMEMBERED_MAX = 1000;
 
-function remembering(read: (quantity: string | number) => number): (quantity: string | number) => number {
-  const known = new Map<string | number, number>();
+function remembering<T>(read: (quantity: string | number) => T): (quantity: string | number) => T {
+  const known = new Map<string | number, T>();
   return (quantity) => {
     const before = known.get(quantity);
     if (before !== undefined) return before;

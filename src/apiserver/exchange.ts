@@ -1,25 +1,23 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { pipeline } from 'node:stream/promises';
-import { promisify } from 'node:util';
-import { gzip as gzipCallback } from 'node:zlib';
 import { StatusError } from '../api/status.ts';
+import { type AnswerBody, byteLengthOf, bytesOf, CHUNK_BYTES, chunksOf, gzipped } from './answer-body.ts';
 import type { AuditRecord } from './audit/auditor.ts';
 import { ANONYMOUS, type UserInfo } from './authentication/authenticator.ts';
 import { pathOf } from './request-form.ts';
-
-const gzip = promisify(gzipCallback);
 
 /** Bodies up to here are read; upstream's limit for resource requests. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 /** Answers below this are sent as they are: upstream's threshold. */
 const GZIP_BYTES_MIN = 128 * 1024;
-/** What is written at once: TLS makes a copy of it, and keeps that until the client has taken it. */
-const CHUNK_BYTES = 64 * 1024;
 /** How long the rest of a body is still taken after the answer (net/http's rstAvoidanceDelay). */
 const DISCARD_MS = 500;
 /** Longest text of all warnings in the headers (apimachinery's limit for all Warning headers of an answer). */
 const WARNINGS_LENGTH_MAX = 4096;
+
+/** One for all: every request ends with it, and a trace of the stack costs a tenth of a small request. */
+const CLIENT_GONE = new Error('the client is gone');
 
 export type HttpRequest = IncomingMessage | Http2ServerRequest;
 export type HttpResponse = ServerResponse | Http2ServerResponse;
@@ -64,7 +62,7 @@ export class Exchange {
     stop.addEventListener('abort', onStop);
     response.once('close', () => {
       stop.removeEventListener('abort', onStop);
-      this.abort(new Error('the client is gone'));
+      this.abort(CLIENT_GONE);
     });
   }
 
@@ -102,34 +100,31 @@ export class Exchange {
   }
 
   /** Sends the whole answer, compressed when it is big and the client takes it. Nothing is sent to a client that is gone. */
-  async send(
-    code: number,
-    contentType: string,
-    body: string | Buffer,
-    headers: OutgoingHttpHeaders = {},
-  ): Promise<void> {
-    let bytes = typeof body === 'string' ? Buffer.from(body) : body;
-    if (this.bodies !== undefined) this.bodies.response = bytes;
+  async send(code: number, contentType: string, body: AnswerBody, headers: OutgoingHttpHeaders = {}): Promise<void> {
+    let sent = typeof body === 'string' ? Buffer.from(body) : body;
+    let length = byteLengthOf(sent);
+    if (this.bodies !== undefined) this.bodies.response = bytesOf(sent);
     const all: OutgoingHttpHeaders = { 'cache-control': 'no-cache, private', 'content-type': contentType, ...headers };
     if (
       all['content-encoding'] === undefined &&
-      bytes.length > GZIP_BYTES_MIN &&
+      length > GZIP_BYTES_MIN &&
       /\bgzip\b/.test(this.headers['accept-encoding']?.toString() ?? '')
     ) {
-      bytes = await gzip(bytes, { level: 1 });
+      sent = await gzipped(sent);
+      ({ length } = sent);
       all['content-encoding'] = 'gzip';
       all['vary'] = 'Accept-Encoding';
     }
-    all['content-length'] = bytes.length;
+    all['content-length'] = length;
     this.writeHead(code, all);
     const { response } = this;
-    if (this.method !== 'HEAD' && bytes.length > CHUNK_BYTES) {
+    if (this.method !== 'HEAD' && length > CHUNK_BYTES) {
       this.flushHead(); // the answer has begun, though nothing is written before the next turn
       // The rest is sent as the client takes it; UnsentAnswers limits how much may wait.
-      pipeline(chunksOf(bytes), response as ServerResponse).catch(() => undefined);
+      pipeline(chunksOf(sent), response as ServerResponse).catch(() => undefined);
       return;
     }
-    if (this.method !== 'HEAD') (response as ServerResponse).write(bytes);
+    if (this.method !== 'HEAD') (response as ServerResponse).write(bytesOf(sent));
     if (this.request.httpVersionMajor === 1 && !this.request.complete) await this.#discardRest();
     response.end();
   }
@@ -180,8 +175,4 @@ export class Exchange {
     }
     return found;
   }
-}
-
-function* chunksOf(bytes: Buffer): Generator<Buffer, void> {
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES);
 }

@@ -6,7 +6,9 @@ export function inOrder(set: FieldSet): FieldSet {
   const elements = Object.keys(set);
   if (elements.length === 0) return NO_FIELDS;
   if (elements.length > 1) elements.sort(compareElements);
-  return Object.fromEntries(elements.map((element) => [element, inOrder(set[element] ?? NO_FIELDS)]));
+  const ordered: Record<string, FieldSet> = {};
+  for (const element of elements) ordered[element] = inOrder(set[element] ?? NO_FIELDS);
+  return ordered;
 }
 
 const KINDS_IN_ORDER = '.fkvi';

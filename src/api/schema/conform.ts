@@ -20,12 +20,14 @@ interface Place {
  */
 export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes, path = ''): void {
   if (!isRecord(value)) throw mismatch(value, { struct: '', path }, shape.name);
-  for (const [name, inner] of Object.entries(value)) {
+  for (const name of Object.keys(value)) {
+    const inner = value[name];
     const field = shape.fields.get(name);
     if (field === undefined || inner === null || inner === undefined) {
       delete value[name];
       continue;
     }
+    if (field.shape.type === 'string' && typeof inner === 'string') continue; // most fields
     value[name] = conform(inner, field.shape, shapes, {
       struct: shape.name,
       path: path === '' ? name : `${path}.${name}`,

@@ -1,3 +1,4 @@
+import { copyJson } from '../../api/copy-json.ts';
 import { qualifiedResource } from '../../api/kinds/kind.ts';
 import { generateName } from '../registry/object-meta.ts';
 import type { Container, Pod, ServiceAccount, Volume } from '../../api/objects.ts';
@@ -28,7 +29,7 @@ export function serviceAccount(clock: Clock): AdmissionPlugin {
       const automount = pod.spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true;
       if (automount) mountToken(pod, generateName(VOLUME_PREFIX));
       if ((pod.spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
-        pod.spec.imagePullSecrets = structuredClone(account.imagePullSecrets ?? []);
+        pod.spec.imagePullSecrets = copyJson(account.imagePullSecrets ?? []);
     },
     async validate(attributes) {
       const pod = attributes.object as Pod;

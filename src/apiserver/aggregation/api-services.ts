@@ -39,7 +39,7 @@ export class ApiServices implements Observer<APIService> {
     return group === '' ? undefined : this.#remotes.get(`${version}.${group}`);
   }
 
-  onReplace(services: readonly APIService[]): void {
+  onReplace(services: Iterable<APIService>): void {
     this.#remotes.clear();
     for (const service of services) this.#set(service);
     this.#onChange?.();

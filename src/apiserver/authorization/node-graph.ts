@@ -31,7 +31,7 @@ export class NodeGraph implements Observer<Pod> {
       .some((volume) => this.refers(node, 'persistentvolumes', '', volume));
   }
 
-  onReplace(pods: readonly Pod[]): void {
+  onReplace(pods: Iterable<Pod>): void {
     this.#pods.clear();
     this.#counts.clear();
     for (const pod of pods) this.onUpsert(pod);

@@ -35,7 +35,7 @@ export class VolumeGraph implements Observer<PersistentVolume> {
     return this.#bySecret.get(`${namespace}/${secret}`) ?? new Set();
   }
 
-  onReplace(volumes: readonly PersistentVolume[]): void {
+  onReplace(volumes: Iterable<PersistentVolume>): void {
     this.#volumes.clear();
     this.#bySecret.clear();
     for (const volume of volumes) this.onUpsert(volume);

@@ -35,10 +35,13 @@ export class CustomKinds implements Observer<CustomResourceDefinition> {
     this.#webhookOf = parts.webhookOf;
   }
 
-  onReplace(definitions: readonly CustomResourceDefinition[]): void {
-    const names = new Set(definitions.map(nameOf));
-    for (const name of this.#entries.keys()) if (!names.has(name)) this.#remove(name);
-    for (const definition of definitions) this.onUpsert(definition);
+  onReplace(definitions: Iterable<CustomResourceDefinition>): void {
+    const gone = new Set(this.#entries.keys());
+    for (const definition of definitions) {
+      gone.delete(nameOf(definition));
+      this.onUpsert(definition);
+    }
+    for (const name of gone) this.#remove(name);
   }
 
   onUpsert(definition: CustomResourceDefinition): void {

@@ -1,4 +1,5 @@
 import { type CustomResourceDefinition, defaultDefinition } from '../../api/custom/definition.ts';
+import { unlessAborted } from '../../host/until-aborted.ts';
 import { freshCache } from '../registry/list-objects.ts';
 import type { Registry } from '../registry/registry.ts';
 import { WebhookClient } from '../webhook/webhook-client.ts';
@@ -35,7 +36,7 @@ export class Definitions {
   async current(signal: AbortSignal): Promise<void> {
     const kind = this.#registry.kinds.byResource(DEFINITIONS);
     if (kind === undefined) return;
-    await Promise.race([this.#begun.promise, aborted(signal)]);
+    await unlessAborted(this.#begun.promise, signal);
     await freshCache(this.#registry, this.#registry.view(kind), undefined, signal);
   }
 
@@ -49,12 +50,4 @@ export class Definitions {
     defaultDefinition(definition);
     return definition;
   }
-}
-
-function aborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason as Error);
-    if (signal.aborted) onAbort();
-    signal.addEventListener('abort', onAbort, { once: true });
-  });
 }

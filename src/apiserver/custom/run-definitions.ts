@@ -56,12 +56,12 @@ export async function runDefinitions(options: DefinitionsOptions, signal: AbortS
     },
     signal,
   );
+  signal.addEventListener('abort', () => wake?.(), { once: true });
   while (!signal.aborted) {
     const [name] = due;
     if (name === undefined) {
       await new Promise<void>((resolve) => {
         wake = resolve;
-        signal.addEventListener('abort', () => resolve(), { once: true });
       });
       wake = undefined;
       continue;

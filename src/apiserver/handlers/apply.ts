@@ -16,6 +16,9 @@ import { applyForKubectl } from './last-applied.ts';
 import { changeAndAnswer } from './write.ts';
 import { isTrue } from '../../api/query-flag.ts';
 
+/** Deeper texts are left to YAML's reader, which has a limit of its own. */
+const USUAL_DEPTH_MAX = 100;
+
 /** PATCH with a configuration that somebody applies (server-side apply, KEP-555); what is missing is made. */
 export async function handleApply(endpoint: Endpoint): Promise<void> {
   const { api, exchange } = endpoint;
@@ -52,7 +55,7 @@ function readConfig(text: string, { validation }: Expected, warn: (text: string)
   if (deep !== null) throw badRequest(`error decoding YAML: ${deep}`);
   let read: ReturnType<typeof parseYamlLenient>;
   try {
-    read = parseYamlLenient(text);
+    read = asCompactJson(text) ?? parseYamlLenient(text);
   } catch (error) {
     throw badRequest(`error decoding YAML: error converting YAML to JSON: yaml: ${errorText(error)}`);
   }
@@ -69,6 +72,17 @@ function readConfig(text: string, { validation }: Expected, warn: (text: string)
     warn(problem);
   }
   return config;
+}
+
+/** Programs send JSON, which is read ten times faster than YAML. A text that comes out again as it went in has no key twice. */
+function asCompactJson(text: string): ReturnType<typeof parseYamlLenient> | undefined {
+  if (!text.startsWith('{"') || tooDeep(text, USUAL_DEPTH_MAX) !== null) return undefined;
+  try {
+    const value: unknown = JSON.parse(text);
+    return JSON.stringify(value) === text.trimEnd() ? { value, duplicates: [] } : undefined;
+  } catch {
+    return undefined; // YAML's reader takes it, or says what is wrong
+  }
 }
 
 /** @throws StatusError in upstream's words: a configuration of another kind, or one that its schema does not allow */

@@ -62,8 +62,13 @@ export function encoderOf(endpoint: Endpoint, format: ResponseFormat): ObjectEnc
   return new ObjectEncoder({ view, format, includeObject, nowMs: () => api.registry.clock.nowMs() });
 }
 
-/** Answers with JSON text in the format asked for. */
-export async function answer(exchange: Exchange, code: number, json: string, format: ResponseFormat): Promise<void> {
+/** Answers with JSON text, whole or in pieces, in the format asked for. */
+export async function answer(
+  exchange: Exchange,
+  code: number,
+  json: string | readonly string[],
+  format: ResponseFormat,
+): Promise<void> {
   await exchange.send(code, contentTypeOf(format), inEncoding(json, format));
 }
 

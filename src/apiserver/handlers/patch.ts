@@ -33,10 +33,12 @@ export async function handlePatch(endpoint: Endpoint): Promise<void> {
   const text = (await exchange.readBody()).toString('utf8');
   const patch = parse(text, type);
   const problems = type === 'json' ? [] : problemsOfPatch(text, expected);
+  // A built-in object holds known fields alone, and so does its merger with a patch that names no others.
+  const isSound = type !== 'json' && expected.shape !== undefined && problems.length === 0 && !text.includes('$');
   await changeAndAnswer(endpoint, request, (current) => {
     if (current.metadata?.uid === undefined && endpoint.info.subresource === '') return null; // it is not there: patches do not create
     const patched = apply(type, current, patch, expected);
-    const all = [...new Set([...problems, ...problemsOfResult(patched, expected)])];
+    const all = isSound ? [] : [...new Set([...problems, ...problemsOfResult(patched, expected)])];
     if (all.length > 0 && expected.validation === 'Strict')
       throw invalidPatch(text, `strict decoding error: ${all.join(', ')}`);
     if (expected.validation === 'Warn') for (const problem of all) exchange.warn(problem);

@@ -1,10 +1,10 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { freshCache, listObjects, selectRead } from '../registry/list-objects.ts';
+import { freshCache, listObjects, readCache } from '../registry/list-objects.ts';
 import { eventsInProtobuf } from '../negotiation/in-encoding.ts';
 import { contentTypeOf } from '../negotiation/response-format.ts';
 import { listParameters, type ListParameters } from '../registry/list-parameters.ts';
-import type { CachedObject } from '../storage/cached-object.ts';
+import type { ObjectsAt } from '../watch/paged-lists.ts';
 import { ObjectFilter } from '../watch/object-filter.ts';
 import { errorEvent, tooOld, WatchStream, type WatchSink } from '../watch/watch-stream.ts';
 import type { Exchange } from '../exchange.ts';
@@ -14,11 +14,6 @@ import { badRequest, StatusError } from '../../api/status.ts';
 /** How long a watch runs when its client does not say (minRequestTimeout and twice that). */
 const TIMEOUT_MIN_SECONDS = 1800;
 const TIMEOUT_MAX_SECONDS = 3600;
-
-interface Begin {
-  readonly objects: readonly CachedObject[];
-  readonly revision: number;
-}
 
 /** GET with watch=true. */
 export async function handleWatch(endpoint: Endpoint): Promise<void> {
@@ -67,7 +62,7 @@ export async function handleWatch(endpoint: Endpoint): Promise<void> {
 }
 
 /** What the watch begins with: the present objects, or only the revision after which events follow. */
-async function begin(endpoint: Endpoint, filter: ObjectFilter, parameters: ListParameters): Promise<Begin> {
+async function begin(endpoint: Endpoint, filter: ObjectFilter, parameters: ListParameters): Promise<ObjectsAt> {
   const { api, exchange, info, view } = endpoint;
   const { resourceVersion, sendInitialEvents } = parameters;
   const isFromNow = resourceVersion === undefined || resourceVersion === 0;
@@ -75,11 +70,11 @@ async function begin(endpoint: Endpoint, filter: ObjectFilter, parameters: ListP
     return { objects: [], revision: resourceVersion ?? 0 };
   const wanted = sendInitialEvents === true ? resourceVersion : (resourceVersion ?? 0);
   const cache = await freshCache(api.registry, view, wanted, exchange.signal);
-  if (cache !== null)
-    return {
-      objects: sendInitialEvents === false ? [] : await selectRead(cache, filter, exchange.signal),
-      revision: cache.revision,
-    };
+  if (cache !== null) {
+    if (sendInitialEvents === false) return { objects: [], revision: cache.revision };
+    const { objects, revision } = await readCache(cache, filter, exchange.signal);
+    return { objects: objects.filter((object) => filter.matches(object)), revision };
+  }
   const list = await listObjects(
     api.registry,
     view,

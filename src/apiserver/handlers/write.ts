@@ -1,3 +1,4 @@
+import { copyJson } from '../../api/copy-json.ts';
 import { invalidObject } from '../../api/field-error.ts';
 import type { UnknownObject } from '../../api/objects.ts';
 import { badRequest, StatusError } from '../../api/status.ts';
@@ -56,7 +57,7 @@ export async function handleUpdate(endpoint: Endpoint): Promise<void> {
   if (meta.name === undefined || meta.name === '') throw undeterminable(info.name);
   if (meta.name !== info.name)
     throw badRequest(`the name of the object (${meta.name}) does not match the name on the URL (${info.name})`);
-  await changeAndAnswer(endpoint, request, () => structuredClone(body));
+  await changeAndAnswer(endpoint, request, () => copyJson(body));
   exchange.signal.throwIfAborted();
 }
 
@@ -82,7 +83,7 @@ export async function changeAndAnswer(
   }
   const context = strategyContext(api.registry, request);
   const { object } = await updateObject(api.registry, request, async (current) => {
-    const seen = special.view(structuredClone(current), context);
+    const seen = special.view(copyJson(current), context);
     return throughView(special, { seen, current }, await change(seen), endpoint, request);
   });
   return answer(exchange, 200, JSON.stringify(special.view(object, context)), { ...format, as: 'object' });

@@ -2,7 +2,7 @@
 const DEPTH_MAX = 10_000;
 
 /** Why a JSON text is refused whose brackets nest deeper than anything that handles it should have to follow; null: they do not. */
-export function tooDeep(text: string): string | null {
+export function tooDeep(text: string, depthMax = DEPTH_MAX): string | null {
   let depth = 0;
   for (let at = 0; at < text.length; at += 1) {
     switch (text.charCodeAt(at)) {
@@ -12,7 +12,7 @@ export function tooDeep(text: string): string | null {
       case 0x5b:
       case 0x7b:
         depth += 1;
-        if (depth > DEPTH_MAX) return `invalid character '${text[at]}' exceeded max depth`;
+        if (depth > depthMax) return `invalid character '${text[at]}' exceeded max depth`;
         break;
       case 0x5d:
       case 0x7d:

@@ -4,6 +4,7 @@ import { envelope } from '../../api/protobuf/encode-object.ts';
 import { builtInEncoder } from '../../api/schema/load.ts';
 import { StatusError } from '../../api/status.ts';
 import { formatYaml, sortedKeys } from '../../api/yaml.ts';
+import type { AnswerBody } from '../answer-body.ts';
 import type { ResponseFormat } from './response-format.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -11,10 +12,12 @@ type Fields = Readonly<Record<string, unknown>>;
 const STATUS = 'io.k8s.apimachinery.pkg.apis.meta.v1.Status';
 
 /** JSON text in the encoding that was asked for. @throws StatusError NotAcceptable */
-export function inEncoding(json: string, { encoding, isPretty }: ResponseFormat): string | Buffer {
+export function inEncoding(text: string | readonly string[], { encoding, isPretty }: ResponseFormat): AnswerBody {
+  if (encoding === 'json' && !isPretty) return text;
+  const json = typeof text === 'string' ? text : text.join('');
   if (encoding === 'yaml') return formatYaml(sortedKeys(JSON.parse(json)));
   if (encoding === 'protobuf') return inProtobuf(JSON.parse(json) as Fields);
-  return isPretty ? `${JSON.stringify(JSON.parse(json), null, 2)}\n` : json;
+  return `${JSON.stringify(JSON.parse(json), null, 2)}\n`;
 }
 
 function inProtobuf(object: Fields): Buffer {

@@ -4,6 +4,7 @@ import { StatusError } from '../../api/status.ts';
 import type { KindView } from '../registry/kind-view.ts';
 import type { ObjectList } from '../registry/list-objects.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
+import { itemPieces, itemText } from '../storage/object-text.ts';
 import type { ResponseFormat } from './response-format.ts';
 
 interface EncoderOptions {
@@ -51,37 +52,43 @@ export class ObjectEncoder {
     return this.object(view.read(object));
   }
 
-  list({ items, revision, continueToken, remainingItemCount }: ObjectList): string {
+  list({ items, revision, continueToken, remainingItemCount }: ObjectList): string | readonly string[] {
     const { format, view } = this.#options;
     const metadata = {
       resourceVersion: String(revision),
       ...(continueToken === '' ? {} : { continue: continueToken }),
       ...(remainingItemCount === undefined ? {} : { remainingItemCount }),
     };
-    const parsed = (): UnknownObject[] => items.map((item) => view.read(item));
+    const parsed = (): Iterable<UnknownObject> => items.values().map((item) => view.read(item));
     if (format.as === 'PartialObjectMetadata') throw this.#notAcceptable('a list', 'List');
     switch (format.as) {
       case 'object': {
         const head = JSON.stringify({ kind: `${view.kind.kind}List`, apiVersion: view.apiVersion, metadata });
-        return `${head.slice(0, -1)},"items":[${items.map((item) => this.#item(item)).join(',')}]}`;
+        const pieces = [`${head.slice(0, -1)},"items":[`];
+        for (const item of items) {
+          if (pieces.length > 1) pieces.push(',');
+          pieces.push(...this.#item(item));
+        }
+        pieces.push(']}');
+        return pieces;
       }
       case 'Table':
         return JSON.stringify(this.#table(parsed(), metadata, true));
       default: {
         const apiVersion = `meta.k8s.io/${format.version}`;
-        const partial = parsed().map((object) => this.#partial(object));
+        const partial = Array.from(parsed(), (object) => this.#partial(object));
         return JSON.stringify({ kind: 'PartialObjectMetadataList', apiVersion, metadata, items: partial });
       }
     }
   }
 
   /** Items of a built-in kind's list leave out what the list says; clients of custom kinds find it in each (as upstream). */
-  #item(object: CachedObject): string {
+  #item(object: CachedObject): readonly string[] {
     const { view } = this.#options;
-    if (view.kind.isCustom === true) return view.isStoredForm ? object.wire() : JSON.stringify(view.read(object));
-    if (view.isStoredForm) return object.item();
-    const { kind: _kind, apiVersion: _version, ...item } = view.read(object);
-    return JSON.stringify(item);
+    const hasKind = view.kind.isCustom === true;
+    return view.isStoredForm
+      ? itemPieces(object.text, object.revision, hasKind)
+      : [itemText(view.read(object), hasKind)];
   }
 
   /** One event of a watch with its line end. Only the first event of a Table names the columns. */
@@ -133,7 +140,7 @@ export class ObjectEncoder {
     return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${this.#options.format.version}`, metadata };
   }
 
-  #table(objects: readonly UnknownObject[], metadata: object, hasColumns: boolean): object {
+  #table(objects: Iterable<UnknownObject>, metadata: object, hasColumns: boolean): object {
     const { format, view, nowMs, includeObject } = this.#options;
     const { columns } = view.kind;
     const now = nowMs();
@@ -150,7 +157,7 @@ export class ObjectEncoder {
             priority,
           }))
         : null,
-      rows: objects.map((object) => ({
+      rows: Array.from(objects, (object) => ({
         cells: columns.map(({ cell }) => cell(object, now)),
         ...(includeObject === 'None' ? {} : { object: includeObject === 'Object' ? object : this.#partial(object) }),
       })),

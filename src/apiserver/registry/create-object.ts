@@ -1,3 +1,4 @@
+import { copyJson } from '../../api/copy-json.ts';
 import { invalidObject } from '../../api/field-error.ts';
 import type { UnknownObject } from '../../api/objects.ts';
 import { alreadyExists, StatusError } from '../../api/status.ts';
@@ -24,7 +25,7 @@ export async function createObject(
   const generateBase = body.metadata?.generateName;
   const isGenerated = !body.metadata?.name && generateBase !== undefined && generateBase !== '';
   for (let attempt = 1; ; attempt += 1) {
-    const object = isGenerated ? structuredClone(body) : body;
+    const object = isGenerated ? copyJson(body) : body;
     if (isGenerated) metaOf(object).name = generateName(generateBase);
     try {
       return await createOnce(core, request, object);

@@ -3,6 +3,8 @@ import { CachedObject } from '../storage/cached-object.ts';
 import { tooLargeResourceVersion } from '../storage/storage-error.ts';
 import type { ListRange } from '../storage/storage.ts';
 import { ObjectFilter } from '../watch/object-filter.ts';
+import { firstAtLeast } from '../watch/key-order.ts';
+import type { ObjectsAt } from '../watch/paged-lists.ts';
 import type { WatchCache } from '../watch/watch-cache.ts';
 import { ContinueExpired, decodeContinue, encodeContinue } from './continue-token.ts';
 import type { RegistryCore } from './core.ts';
@@ -26,7 +28,7 @@ const PAGE_MAX = 10_000;
 
 /**
  * Lists objects with upstream's meaning of resourceVersion, resourceVersionMatch, limit and continue. Whatever the cache
- * can answer it does, after a progress check where the list has to see every write; pages come from the store.
+ * can answer it does, after a progress check where the list has to see every write.
  * @throws StatusError Expired, Timeout (a revision from the future), BadRequest
  */
 export async function listObjects(
@@ -43,11 +45,11 @@ export async function listObjects(
   if (isExact) return page(core, filter, { revision: resourceVersion ?? 0, start: '' }, limit, signal);
   const cache = await freshCache(core, view, resourceVersion, signal);
   if (cache === null) return page(core, filter, { revision: 0, start: '' }, limit, signal);
-  const items = await selectRead(cache, filter, signal);
+  const all = await readCache(cache, filter, signal);
   // Upstream ignores the limit for resourceVersion=0.
-  if (limit === 0 || items.length <= limit || resourceVersion === 0)
-    return { items, revision: cache.revision, continueToken: '', remainingItemCount: undefined };
-  return page(core, filter, { revision: cache.revision, start: '' }, limit, signal);
+  const list = cutPage(all, filter, 0, resourceVersion === 0 ? 0 : limit);
+  if (list.continueToken !== '') cache.paged.keep(filter.keyPrefix, all);
+  return list;
 }
 
 /**
@@ -79,26 +81,39 @@ export async function freshCache(
   }
 }
 
-/** The objects of the cache that the filter wants, in key order. */
-export function select(cache: WatchCache, filter: ObjectFilter): CachedObject[] {
-  if (filter.exactKey !== undefined) {
-    const one = cache.get(filter.exactKey);
-    return one !== undefined && filter.matches(one) ? [one] : [];
+/**
+ * The cache's objects under the filter's keys, ready to be read as their kind shows them. The revision is taken in the same
+ * step: after an `await` the cache may be further, and a watch from there would miss what came between.
+ * @throws StatusError when the webhook of the kind fails
+ */
+export async function readCache(cache: WatchCache, filter: ObjectFilter, signal: AbortSignal): Promise<ObjectsAt> {
+  const { view, keyPrefix, exactKey } = filter;
+  // While the webhook works, others may come.
+  for (;;) {
+    const objects =
+      exactKey === undefined ? cache.list(keyPrefix) : [cache.get(exactKey)].filter((one) => one !== undefined);
+    if (!view.hasWebhook || view.unread(objects).length === 0) return { objects, revision: cache.revision };
+    await view.load(objects, signal);
   }
-  const all = cache.list(filter.keyPrefix);
-  return filter.hasSelectors ? all.filter((object) => filter.matches(object)) : all;
 }
 
-/** The same, each ready to be read as its kind shows it. @throws StatusError when the webhook of the kind fails */
-export async function selectRead(
-  cache: WatchCache,
-  filter: ObjectFilter,
-  signal: AbortSignal,
-): Promise<CachedObject[]> {
-  const { view, keyPrefix, exactKey = keyPrefix } = filter;
-  // While the webhook works, others may come.
-  while (view.hasWebhook && view.unread(cache.list(exactKey)).length > 0) await view.load(cache.list(exactKey), signal);
-  return select(cache, filter);
+/** The next `limit` objects (0: all) that the filter wants, from a position on. */
+function cutPage({ objects, revision }: ObjectsAt, filter: ObjectFilter, from: number, limit: number): ObjectList {
+  const items: CachedObject[] = [];
+  for (let at = from; at < objects.length; at += 1) {
+    const object = objects[at];
+    if (object === undefined || (filter.hasSelectors && !filter.matches(object))) continue;
+    if (limit > 0 && items.length === limit) return pageOf(items, revision, filter, objects.length - at);
+    items.push(object);
+  }
+  return pageOf(items, revision, filter, 0);
+}
+
+/** @param left objects after the last item, wanted or not */
+function pageOf(items: readonly CachedObject[], revision: number, filter: ObjectFilter, left: number): ObjectList {
+  if (left <= 0) return { items, revision, continueToken: '', remainingItemCount: undefined };
+  const continueToken = encodeContinue({ revision, start: `${items.at(-1)?.key.slice(filter.keyPrefix.length)}\0` });
+  return { items, revision, continueToken, remainingItemCount: filter.hasSelectors ? undefined : left };
 }
 
 async function nextPage(
@@ -109,6 +124,17 @@ async function nextPage(
 ): Promise<ObjectList> {
   const { revision, start } = decodeContinue(continueToken);
   if (resourceVersion > 0) throw badRequest('specifying resource version is not allowed when using continue');
+  const { view, keyPrefix, exactKey } = filter;
+  const kept = exactKey === undefined ? core.caches.of(view.prefix).paged.find(keyPrefix, revision) : undefined;
+  if (kept !== undefined) {
+    await view.load(kept.objects, signal);
+    return cutPage(
+      kept,
+      filter,
+      firstAtLeast(kept.objects, ({ key }) => key, keyPrefix + start),
+      limit,
+    );
+  }
   try {
     return await page(core, filter, { revision: Math.max(revision, 0), start }, limit, signal);
   } catch (error) {
@@ -147,12 +173,7 @@ async function page(
     }
     const consumed = found.findIndex(({ key }) => key === last) + 1;
     const left = read.count - consumed;
-    if (left <= 0) return { items, revision: at, continueToken: '', remainingItemCount: undefined };
-    if (limit > 0 && items.length === limit) {
-      const token = encodeContinue({ revision: at, start: `${last.slice(filter.keyPrefix.length)}\0` });
-      const remainingItemCount = filter.hasSelectors ? undefined : left;
-      return { items, revision: at, continueToken: token, remainingItemCount };
-    }
+    if (left <= 0 || (limit > 0 && items.length === limit)) return pageOf(items, at, filter, left);
     startKey = `${last}\0`;
     pageLimit = Math.min(pageLimit * 2, PAGE_MAX);
   }

@@ -12,8 +12,8 @@ export interface ReadOptions {
 
 /** Called for every object of a kind, first for those that are there, then on each change, in order. Must not block. */
 export interface Observer<T extends KubeObject> {
-  /** All objects; forget what was known before. Comes again after the watch had to be taken up anew. */
-  onReplace(objects: readonly T[]): void;
+  /** All objects, each parsed as it is taken; forget what was known before. Comes again after the watch had to be taken up anew. */
+  onReplace(objects: Iterable<T>): void;
   onUpsert(object: T): void;
   onDelete(object: T): void;
 }

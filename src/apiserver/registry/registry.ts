@@ -12,14 +12,13 @@ import type { ObjectRequest, RegistryCore } from './core.ts';
 import { createObject } from './create-object.ts';
 import { deleteObject } from './delete-object.ts';
 import { KindView } from './kind-view.ts';
-import { listObjects, select } from './list-objects.ts';
+import { listObjects } from './list-objects.ts';
 import { listParameters } from './list-parameters.ts';
 import { readObject } from './read-object.ts';
 import type { Observer, ReadOptions, RegistryAccess } from './registry-access.ts';
 import type { Catalogue, ServedKind } from './served-kind.ts';
 import { Turns } from './turns.ts';
 import { updateObject } from './update-object.ts';
-import { ObjectFilter } from '../watch/object-filter.ts';
 
 export interface RegistryOptions {
   readonly storage: Storage;
@@ -31,7 +30,6 @@ export interface RegistryOptions {
 
 /** What upstream's server calls itself in the objects that it makes. */
 const OWN_MANAGER = 'kube-apiserver';
-const EVERYTHING = { namespace: '', name: '', labels: [], fields: [] };
 
 /** All objects: kinds, strategies, store and caches put together, and the door to them for inner parts. */
 export class Registry implements RegistryCore, RegistryAccess {
@@ -134,7 +132,10 @@ export class Registry implements RegistryCore, RegistryAccess {
     const replace = (): void => {
       position = cache.ring.end;
       observer.onReplace(
-        select(cache, new ObjectFilter(view, EVERYTHING)).map((object) => objectOf(view, object) as T),
+        cache
+          .list(view.prefix)
+          .values()
+          .map((object) => objectOf(view, object) as T),
       );
     };
     const forward = (): void => {

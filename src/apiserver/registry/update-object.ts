@@ -1,3 +1,4 @@
+import { copyJson } from '../../api/copy-json.ts';
 import { invalidObject, invalid } from '../../api/field-error.ts';
 import type { UnknownObject } from '../../api/objects.ts';
 import { badRequest, conflict, notFound, StatusError } from '../../api/status.ts';
@@ -118,9 +119,8 @@ interface Plan {
 async function plan(core: RegistryCore, request: ObjectRequest, current: StoredItem, change: Change): Promise<Plan> {
   const { view, isDryRun, signal } = request;
   const stored = await view.loaded(current, signal);
-  const read = (): UnknownObject => view.read(stored);
-  const old = read();
-  const changed = await change(read());
+  const old = view.read(stored);
+  const changed = await change(copyJson(old));
   if (changed === null) return { object: old };
   checkIdentity(changed, old, request);
   const context = strategyContext(core, request);
@@ -204,12 +204,12 @@ function rulesOf(view: KindView, subresource: string): UpdateRules {
 function keepAllButStatus(object: UnknownObject, old: UnknownObject): void {
   for (const field of Object.keys(object)) if (!(field in old) && field !== 'status') delete object[field];
   for (const field of Object.keys(old))
-    if (field !== 'status' && field !== 'metadata') object[field] = structuredClone(old[field]);
+    if (field !== 'status' && field !== 'metadata') object[field] = copyJson(old[field]);
 }
 
 function copyField(field: string, from: UnknownObject, to: UnknownObject): void {
   if (from[field] === undefined) delete to[field];
-  else to[field] = structuredClone(from[field]);
+  else to[field] = copyJson(from[field]);
 }
 
 /** Name, uid and resourceVersion of what the client sent must be those of what is there. */

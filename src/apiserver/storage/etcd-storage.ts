@@ -5,6 +5,7 @@ import type { RequestOp } from '../../store/etcd-api/kv.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import type { EtcdWatch } from '../../store/client/etcd-watch.ts';
 import { EMPTY_PUT, NOTHING, operation, rangeOf, revisionIs } from './etcd-request.ts';
+import { KeyReads } from './key-reads.ts';
 import { LeasePool } from './lease-pool.ts';
 import { ProgressSupport } from './progress-support.ts';
 import { storageError } from './storage-error.ts';
@@ -32,6 +33,7 @@ const REFRESHES_MAX = 5;
 export class EtcdStorage implements Storage {
   readonly #client: EtcdClient;
   readonly #leases: LeasePool;
+  readonly #reads: KeyReads;
   #revisionRead: Promise<number> | undefined;
   #nextRevisionRead: Promise<number> | undefined;
   readonly #progress: ProgressSupport;
@@ -42,15 +44,13 @@ export class EtcdStorage implements Storage {
     this.#client = client;
     this.#codec = codec;
     this.#leases = new LeasePool(client);
+    this.#reads = new KeyReads(client);
     this.#progress = new ProgressSupport(client);
   }
 
   async get(key: string, signal: AbortSignal): Promise<{ item: StoredItem | null; revision: number }> {
-    const { kvs, header } = await this.#client
-      .range({ key: Buffer.from(key), limit: 1 }, { signal })
-      .catch(storageError('read'));
-    const [found] = kvs;
-    return { item: found === undefined ? null : await this.#item(found, signal), revision: header.revision };
+    const { found, revision } = await this.#reads.read(key, signal).catch(storageError('read'));
+    return { item: found === undefined ? null : await this.#item(found, signal), revision };
   }
 
   async list(prefix: string, range: ListRange, signal: AbortSignal): Promise<ListPage> {

@@ -25,16 +25,25 @@ export function wireText(text: string, revision: number): string {
   return `${text.slice(0, start)}"resourceVersion":"${revision}",${text.slice(start)}`;
 }
 
-/** The same as an item of a list, whose kind says what its items are: without kind and apiVersion, as upstream has it. */
-export function itemText(text: string, revision: number): string {
-  const wire = wireText(text, revision);
-  const at = wire.indexOf(METADATA);
-  if (HEAD.test(wire.slice(0, at))) return `{${wire.slice(at)}`;
-  const { kind: _kind, apiVersion: _version, ...item } = parseStored(text, revision);
-  return JSON.stringify(item);
+/**
+ * The same as an item of a list, in pieces that copy nothing of `text`.
+ * @param hasKind false where the list's kind says what its items are: they lack kind and apiVersion then, as upstream's do
+ */
+export function itemPieces(text: string, revision: number, hasKind: boolean): readonly string[] {
+  HEAD.lastIndex = 0;
+  if (HEAD.test(text)) {
+    const head = hasKind ? text.slice(0, HEAD.lastIndex) : `{${METADATA}`;
+    return [`${head}"resourceVersion":"${revision}",`, text.slice(HEAD.lastIndex)];
+  }
+  return [itemText(parseStored(text, revision), hasKind)];
 }
 
-const HEAD = /^\{"(?:kind|apiVersion)":"[^"]*","(?:kind|apiVersion)":"[^"]*",$/;
+/** An object as an item of a list. */
+export function itemText(object: UnknownObject, hasKind: boolean): string {
+  return JSON.stringify(hasKind ? object : { ...object, kind: undefined, apiVersion: undefined });
+}
+
+const HEAD = /\{"(?:kind|apiVersion)":"[^"]*","(?:kind|apiVersion)":"[^"]*","metadata":\{(?!\})/y;
 
 /** The object of a stored text, a new one on each call, with its resourceVersion. */
 export function parseStored(text: string, revision: number): UnknownObject {

@@ -1,3 +1,4 @@
+import { copyJson } from '../../api/copy-json.ts';
 import type { DeleteOptions, Pod, UnknownObject } from '../../api/objects.ts';
 import { invalidObject } from '../../api/field-error.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
@@ -85,7 +86,7 @@ function graceSecondsOf(pod: Pod, { gracePeriodSeconds }: DeleteOptions): number
 function keepAllButSpecField(object: UnknownObject, old: UnknownObject, field: 'ephemeralContainers'): void {
   const pod = object as Pod;
   const value = pod.spec?.[field];
-  const spec = structuredClone((old as Pod).spec ?? { containers: [] });
+  const spec = copyJson((old as Pod).spec ?? { containers: [] });
   if (value === undefined) delete spec[field];
   else spec[field] = value;
   pod.spec = spec;
@@ -94,8 +95,8 @@ function keepAllButSpecField(object: UnknownObject, old: UnknownObject, field: '
 
 /** The right to add or resize a container does not include labels, owners or finalizers (ResetObjectMetaForStatus). */
 function keepAllButSpec(object: UnknownObject, old: UnknownObject): void {
-  object.metadata = structuredClone(old.metadata ?? {});
-  object['status'] = structuredClone(old['status']);
+  object.metadata = copyJson(old.metadata ?? {});
+  object['status'] = copyJson(old['status']);
 }
 
 /** In-place resize: resources of containers by name, nothing else (KEP-1287). */
@@ -107,7 +108,7 @@ function resizeRules(): SubresourceStrategy {
       const wanted = new Map(
         [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].map((one) => [one.name, one]),
       );
-      const spec = structuredClone((old as Pod).spec ?? { containers: [] });
+      const spec = copyJson((old as Pod).spec ?? { containers: [] });
       for (const container of [...spec.containers, ...(spec.initContainers ?? [])]) {
         const { resources, resizePolicy } = wanted.get(container.name) ?? {};
         if (resources !== undefined) container.resources = resources;

@@ -4,6 +4,8 @@ import { isReason, StatusError } from '../../api/status.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import type { Storage, StorageBatch, StorageEvent, StorageWatch } from '../storage/storage.ts';
 import { EventRing, type CacheEvent } from './event-ring.ts';
+import { firstAtLeast, inStoreOrder } from './key-order.ts';
+import { PagedLists } from './paged-lists.ts';
 
 export interface WatchCacheOptions {
   readonly storage: Storage;
@@ -31,6 +33,7 @@ const PROGRESS_IDLE_MS = 45_000;
 
 /** All objects below a prefix as of `revision`, and the last events: one watch of the store, however many readers. */
 export class WatchCache {
+  readonly paged = new PagedLists();
   readonly #options: WatchCacheOptions;
   readonly #objects = new Map<string, CachedObject>();
   readonly #listeners = new Set<CacheListener>();
@@ -70,10 +73,10 @@ export class WatchCache {
 
   /** The objects whose keys begin with `prefix`, in key order. */
   list(prefix: string): CachedObject[] {
-    this.#sortedKeys ??= [...this.#objects.keys()].sort();
+    this.#sortedKeys ??= inStoreOrder([...this.#objects.keys()]);
     const keys = this.#sortedKeys;
     const found: CachedObject[] = [];
-    for (let i = firstAtLeast(keys, prefix); i < keys.length; i += 1) {
+    for (let i = firstAtLeast(keys, (key) => key, prefix); i < keys.length; i += 1) {
       const object = this.#objects.get(keys[i] ?? '');
       if (!object?.key.startsWith(prefix)) break;
       found.push(object);
@@ -243,15 +246,4 @@ export class WatchCache {
       if (this.#waiting.size > 0) this.#askForProgress();
     }, PROGRESS_MS);
   }
-}
-
-function firstAtLeast(keys: readonly string[], prefix: string): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((keys[middle] ?? '') >= prefix) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

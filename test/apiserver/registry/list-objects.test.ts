@@ -1,3 +1,4 @@
+import { mock } from 'node:test';
 import t from 'tap';
 import { createObject } from '../../../src/apiserver/registry/create-object.ts';
 import { listObjects, type ObjectList } from '../../../src/apiserver/registry/list-objects.ts';
@@ -21,6 +22,16 @@ async function withFive(t: { teardown(work: () => Promise<void>): void }): Promi
 function list({ registry, request }: TestRegistry, query: string): Promise<ObjectList> {
   const { view } = request('');
   return listObjects(registry, view, 'x', listParameters(new URLSearchParams(query), view, false), never);
+}
+
+/** A first page, and a minute after it. */
+async function longAgo(made: TestRegistry, query: string): Promise<ObjectList> {
+  await list(made, ''); // the cache is fresh, and waits for no timer
+  mock.timers.enable({ apis: ['setTimeout'] });
+  const page = await list(made, query);
+  mock.timers.tick(60_000);
+  mock.timers.reset();
+  return page;
 }
 
 function names({ items }: ObjectList): string[] {
@@ -52,7 +63,7 @@ void t.test('pages are of one revision, whatever is written between them', async
 
 void t.test('a page of a compacted revision is 410 with a token that goes on inconsistently', async (t) => {
   const made = await withFive(t);
-  const first = await list(made, 'limit=2');
+  const first = await longAgo(made, 'limit=2');
   await createObject(made.registry, made.request(''), configMap('dd'));
   made.storage.compact(await made.storage.currentRevision());
 
@@ -80,3 +91,19 @@ void t.test('metadata.name selects one object', async (t) => {
   const made = await withFive(t);
   t.same(names(await list(made, 'fieldSelector=metadata.name%3Dc')), ['c']);
 });
+
+for (const [source, begin, readsStore] of [
+  ['cache', list, false],
+  ['store', longAgo, true],
+] as const)
+  void t.test(`a list that began in the cache goes on in the ${source}, in the state of its first page`, async (t) => {
+    const made = await withFive(t);
+    const query = 'limit=1&labelSelector=odd%3Dtrue';
+    const first = await begin(made, query);
+    await createObject(made.registry, made.request(''), configMap('bb', { metadata: { labels: { odd: 'true' } } }));
+    const reads = mock.method(made.storage, 'list').mock;
+    const second = await list(made, `${query}&continue=${first.continueToken}`);
+    const third = await list(made, `${query}&continue=${second.continueToken}`);
+    t.same([first, second, third].map(names), [['a'], ['c'], ['e']]);
+    t.same([third.continueToken, reads.callCount() > 0], ['', readsStore]);
+  });

@@ -25,7 +25,7 @@ export async function runTypeChecks({ registry, clock, log }: ChecksOptions, sig
     if (due.size > 0) wake.abort();
   };
   const observer = {
-    onReplace: (policies: readonly ValidatingAdmissionPolicy[]) => {
+    onReplace: (policies: Iterable<ValidatingAdmissionPolicy>) => {
       due.clear();
       for (const policy of policies) queue(policy);
     },
