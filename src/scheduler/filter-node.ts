@@ -1,8 +1,8 @@
 import { CycleState, type Cycle, type Rejection, type Snapshot } from './framework.ts';
-import type { NodeInfo } from './node-info.ts';
+import type { Beside, NodeInfo } from './node-info.ts';
 import type { PodInfo } from './pod-info.ts';
 import type { FilterPlan, OrderedPlugin, Profile } from './profile.ts';
-import { Questions, type Question } from './question.ts';
+import { Question, Questions } from './question.ts';
 import { TrialSnapshot } from './trial-snapshot.ts';
 
 /** The pods that wait for a place on a node after preemption. */
@@ -30,6 +30,7 @@ interface LocalOutcome {
 }
 
 const QUESTIONS = new Questions<LocalOutcome>();
+const CROWDED = new Question<Beside<NodeInfo>>('the node with all its nominated pods');
 
 /** @param kind of the pod, when the nodes are real ones */
 export function runPreFilters(profile: Profile, cycle: Cycle, kind?: string): PreFiltered | Failure {
@@ -54,7 +55,7 @@ export function runPreFilters(profile: Profile, cycle: Cycle, kind?: string): Pr
   };
 }
 
-/** PreFilter and Filter of one node, with the pods promised to it. For hypothetical snapshots. */
+/** PreFilter and Filter of a node that is being tried out, with the pods promised to it: these are put on it for a moment. */
 export function tryNode(
   profile: Profile,
   pod: PodInfo,
@@ -62,10 +63,22 @@ export function tryNode(
   node: NodeInfo,
   nominated: Nominated,
 ): Rejection | undefined {
-  const cycle: Cycle = { pod, snapshot, state: new CycleState() };
-  const pre = runPreFilters(profile, cycle);
-  if ('rejection' in pre) return pre.rejection;
-  return filterNode({ profile, cycle, nominated }, pre, node)?.rejection;
+  const guests = rivalsOf(pod, nominated(node.name)).filter(({ key }) => !node.pods.has(key));
+  for (const guest of guests) node.add(guest);
+  const failure = guests.length === 0 ? undefined : filterTrial(profile, pod, snapshot, node);
+  for (const { key } of guests) node.remove(key);
+  return (failure ?? filterTrial(profile, pod, snapshot, node))?.rejection;
+}
+
+/** Whether no rule for this pod looks beyond the node that it is asked about. */
+export function hasLocalRules(profile: Profile, { pod, snapshot }: Cycle): boolean {
+  const pre = runPreFilters(profile, { pod, snapshot, state: new CycleState() });
+  return 'plan' in pre && pre.plan.others.length === 0;
+}
+
+/** Whether these nominated pods mean the same to `pod` as to any other of its kind and priority: room that is taken. */
+export function onlyTakeRoom(promised: readonly PodInfo[], pod: PodInfo): boolean {
+  return promised.every(({ key, antiAffinity }) => key !== pod.key && antiAffinity.length === 0);
 }
 
 /** Who asks about a node, and by which rules. */
@@ -81,22 +94,33 @@ export interface FilterOptions {
  */
 export function filterNode(options: FilterOptions, pre: PreFiltered, node: NodeInfo): Failure | undefined {
   const promised = options.nominated(node.name);
-  const failure = promised.length === 0 ? undefined : filterCrowded(options, promised, node);
+  const failure = promised.length === 0 ? undefined : filterCrowded(options, pre, node);
   return failure ?? runFilters(options.cycle, pre, node);
 }
 
 function filterCrowded(
-  { profile, cycle }: FilterOptions,
-  promised: readonly PodInfo[],
+  { profile, cycle, nominated }: FilterOptions,
+  pre: PreFiltered,
   node: NodeInfo,
 ): Failure | undefined {
   const { pod, snapshot } = cycle;
-  const others = promised.filter(({ key, priority }) => key !== pod.key && priority >= pod.priority);
-  if (others.length === 0) return undefined;
-  const crowded = node.with([...node.pods.values(), ...others]);
-  const trial: Cycle = { pod, snapshot: new TrialSnapshot(snapshot, crowded), state: new CycleState() };
+  const promised = nominated(node.name);
+  const rivals = rivalsOf(pod, promised);
+  if (rivals.length === 0) return undefined;
+  const crowd = (): NodeInfo => node.with([...node.pods.values(), ...rivals]);
+  const crowded = rivals.length === promised.length ? node.answerBeside(promised, CROWDED, crowd) : crowd();
+  const isLocal = pre.plan.others.length === 0 && onlyTakeRoom(rivals, pod);
+  return isLocal ? runFilters(cycle, pre, crowded) : filterTrial(profile, pod, snapshot, crowded);
+}
+
+function rivalsOf(pod: PodInfo, promised: readonly PodInfo[]): readonly PodInfo[] {
+  return promised.filter(({ key, priority }) => key !== pod.key && priority >= pod.priority);
+}
+
+function filterTrial(profile: Profile, pod: PodInfo, real: Snapshot, node: NodeInfo): Failure | undefined {
+  const trial: Cycle = { pod, snapshot: new TrialSnapshot(real, node), state: new CycleState() };
   const pre = runPreFilters(profile, trial);
-  return 'rejection' in pre ? pre : runFilters(trial, pre, crowded);
+  return 'rejection' in pre ? pre : runFilters(trial, pre, node);
 }
 
 /** The first No, in the plugins' order: people read it. */

@@ -7,6 +7,12 @@ import type { Question } from './question.ts';
 /** Answers kept per node. */
 const ANSWERS_MAX = 32;
 
+/** An answer that holds beside these nominated pods. */
+export interface Beside<T> {
+  readonly promised: readonly PodInfo[];
+  readonly answer: T;
+}
+
 /** A node with the pods that are, or are about to be, on it, and their sums. */
 export class NodeInfo {
   readonly name: string;
@@ -68,6 +74,13 @@ export class NodeInfo {
     if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear();
     this.#answers.set(question, found);
     return found;
+  }
+
+  /** The same for an answer that also depends on the pods that were promised a place here. */
+  answerBeside<T>(promised: readonly PodInfo[], question: Question<Beside<T>>, find: () => T): T {
+    const known = this.#answers.get(question) as Beside<T> | undefined;
+    if (known?.promised !== promised) this.#answers.delete(question);
+    return this.answer(question, () => ({ promised, answer: find() })).answer;
   }
 
   /** Adds a pod, or puts its new state in the place of the old. */

@@ -4,7 +4,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
 import type { Clock } from '../host/clock.ts';
 import type { DeviceView } from './devices/device-view.ts';
-import type { Plugin, Rejection, Snapshot } from './framework.ts';
+import type { Cycle, Plugin, Rejection, Snapshot } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { Gang } from './pod-groups.ts';
 import type { PodInfo } from './pod-info.ts';
@@ -28,7 +28,9 @@ export interface PluginHandle {
   readonly volumes: VolumeView;
   readonly devices: DeviceView;
   readonly disruptionBudgets: (namespace: string) => readonly PodDisruptionBudget[];
-  /** Runs the pod's profile's PreFilter and Filter on one node of a hypothetical snapshot. */
+  /** Whether no filter for the cycle's pod looks beyond the node that it is asked about. */
+  hasLocalRules(cycle: Cycle): boolean;
+  /** Runs the pod's profile's PreFilter and Filter on a copy of one of the snapshot's nodes, with other pods. */
   tryOn(pod: PodInfo, snapshot: Snapshot, node: NodeInfo): Rejection | undefined;
 }
 

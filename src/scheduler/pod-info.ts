@@ -39,16 +39,17 @@ export interface PodInfo {
   readonly preferredAntiAffinity: readonly AffinityTerm[];
 }
 
-/** Reads a pod once, so that no plugin parses anything. */
-export function readPod(pod: Pod): PodInfo {
+type Terms = Pick<PodInfo, 'affinity' | 'antiAffinity' | 'preferredAffinity' | 'preferredAntiAffinity'>;
+
+/**
+ * Reads a pod once, so that no plugin parses anything.
+ * @param like read before: what the two pods share (../client/share-parts.ts) is neither read nor held again
+ */
+export function readPod(pod: Pod, like?: PodInfo): PodInfo {
   const { namespace = '', name = '', uid = '', labels = {} } = pod.metadata ?? {};
-  const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
-  const requests = podRequests(pod);
-  const required = (terms: readonly PodAffinityTerm[] | undefined): AffinityTerm[] =>
-    (terms ?? []).map((term) => readTerm(term, namespace, 0));
-  const preferred = (
-    terms: readonly { podAffinityTerm: PodAffinityTerm; weight: number }[] | undefined,
-  ): AffinityTerm[] => (terms ?? []).map((term) => readTerm(term.podAffinityTerm, namespace, term.weight));
+  const needs = like !== undefined && hasSameNeeds(pod, like.pod) ? like : readNeeds(pod);
+  const hasSameTerms = like?.namespace === namespace && like.pod.spec?.affinity === pod.spec?.affinity;
+  const terms = hasSameTerms ? like : readTerms(pod, namespace);
   return {
     pod,
     key: `${namespace}/${name}`,
@@ -57,9 +58,45 @@ export function readPod(pod: Pod): PodInfo {
     name,
     labels,
     priority: pod.spec?.priority ?? 0,
+    requests: needs.requests,
+    nonZeroRequests: needs.nonZeroRequests,
+    hostPorts: needs.hostPorts,
+    affinity: terms.affinity,
+    antiAffinity: terms.antiAffinity,
+    preferredAffinity: terms.preferredAffinity,
+    preferredAntiAffinity: terms.preferredAntiAffinity,
+  };
+}
+
+/** Whether all that readNeeds() looks at is the very same. */
+function hasSameNeeds(a: Pod, b: Pod): boolean {
+  return (
+    a.spec?.containers === b.spec?.containers &&
+    a.spec?.initContainers === b.spec?.initContainers &&
+    a.spec?.resources === b.spec?.resources &&
+    a.spec?.overhead === b.spec?.overhead &&
+    a.status?.containerStatuses === b.status?.containerStatuses &&
+    a.status?.initContainerStatuses === b.status?.initContainerStatuses
+  );
+}
+
+function readNeeds(pod: Pod): Pick<PodInfo, 'requests' | 'nonZeroRequests' | 'hostPorts'> {
+  const requests = podRequests(pod);
+  return {
     requests,
     nonZeroRequests: asksForAll(pod) ? requests : podRequests(pod, true),
     hostPorts: hostPortsOf(pod),
+  };
+}
+
+function readTerms(pod: Pod, namespace: string): Terms {
+  const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
+  const required = (terms: readonly PodAffinityTerm[] | undefined): AffinityTerm[] =>
+    (terms ?? []).map((term) => readTerm(term, namespace, 0));
+  const preferred = (
+    terms: readonly { podAffinityTerm: PodAffinityTerm; weight: number }[] | undefined,
+  ): AffinityTerm[] => (terms ?? []).map((term) => readTerm(term.podAffinityTerm, namespace, term.weight));
+  return {
     affinity: required(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     antiAffinity: required(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     preferredAffinity: preferred(podAffinity?.preferredDuringSchedulingIgnoredDuringExecution),
@@ -68,12 +105,7 @@ export function readPod(pod: Pod): PodInfo {
 }
 
 /** Whether the pod wants to be near to or away from others, or would like to. */
-export function hasAffinity({
-  affinity,
-  antiAffinity,
-  preferredAffinity,
-  preferredAntiAffinity,
-}: Pick<PodInfo, 'affinity' | 'antiAffinity' | 'preferredAffinity' | 'preferredAntiAffinity'>): boolean {
+export function hasAffinity({ affinity, antiAffinity, preferredAffinity, preferredAntiAffinity }: Terms): boolean {
   return affinity.length + antiAffinity.length + preferredAffinity.length + preferredAntiAffinity.length > 0;
 }
 

@@ -29,7 +29,8 @@ export function pickCandidate(candidates: readonly Candidate[]): Candidate | und
     const sum = victims.reduce((total, { priority }) => total + priority + 2 ** 31, 0);
     return [violations, highest, sum, victims.length, -Math.min(...important.map(startedMs))];
   };
-  return candidates.toSorted((a, b) => compareLists(rank(a), rank(b)))[0];
+  const ranked = candidates.map((candidate) => ({ candidate, rank: rank(candidate) }));
+  return ranked.sort((a, b) => compareLists(a.rank, b.rank))[0]?.candidate;
 }
 
 function compareLists(a: readonly number[], b: readonly number[]): number {

@@ -70,7 +70,7 @@ function followPod(inputs: SchedulerInputs, before: Pod | undefined, now: Pod | 
 }
 
 function followAssigned({ cache, queue, nominator }: SchedulerInputs, before: Pod | undefined, now: Pod): void {
-  const info = readPod(now);
+  const info = readPod(now, cache.pod(keyOf(now)));
   queue.delete(info.key);
   nominator.delete(info.key);
   const known = cache.pod(info.key);
@@ -83,7 +83,7 @@ function followAssigned({ cache, queue, nominator }: SchedulerInputs, before: Po
 function followWaiting(inputs: SchedulerInputs, before: Pod | undefined, now: Pod | undefined): void {
   const { cache, queue, nominator } = inputs;
   if (isWaiting(inputs, now)) {
-    const info = readPod(now);
+    const info = readPod(now, queue.newest);
     // While its binding is on its way the pod is on a node already; news of it without a node are old.
     if (cache.isAssumed(info.key)) return;
     // A promise that is not written yet is not taken back by news that know nothing of it.

@@ -21,7 +21,7 @@ import { isTold, unschedulableFor, writePodCondition, type Failure } from './pod
 import type { Gang } from './pod-groups.ts';
 import type { PodInfo } from './pod-info.ts';
 import { Profile } from './profile.ts';
-import { tryNode } from './filter-node.ts';
+import { hasLocalRules, tryNode } from './filter-node.ts';
 import { fittingNodes, schedulePod, type ScheduleOptions, type Unfit } from './schedule-pod.ts';
 import { SchedulingQueue, type QueuedPod } from './scheduling-queue.ts';
 
@@ -84,6 +84,7 @@ export class Scheduler {
           disruptionBudgets: parts.disruptionBudgets,
           gangOf: parts.gangOf,
           nominated: (nodeName) => this.nominator.on(nodeName),
+          hasLocalRules: (cycle) => hasLocalRules(profile, cycle),
           tryOn: (pod, snapshot, node) => tryNode(profile, pod, snapshot, node, (name) => this.nominator.on(name)),
         };
         const profile = new Profile(config, handle, this.#extenders);

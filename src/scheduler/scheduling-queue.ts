@@ -39,12 +39,15 @@ const FLUSH_EVERY_MS = 30_000;
 const FLIGHT_EVENTS_MAX = 100;
 /** What brings a pod back into a queue without any event, in kube-scheduler's metrics. */
 const ATTEMPT_FAILED = 'ScheduleAttemptFailure';
+const NOBODY: ReadonlySet<string> = new Set();
 
 /**
  * Pods waiting for a node (scheduler/backend/queue): ready to be tried in the order of QueueSort, backing off after a
  * failure (1 s doubling to 10 s), waiting for an event that may help, or gated.
  */
 export class SchedulingQueue {
+  /** The pod that was put in last; the next is mostly of the same template. */
+  newest: PodInfo | undefined;
   readonly #options: SchedulingQueueOptions;
   readonly #pods = new Map<string, QueuedPod>();
   /** Heap entries whose ticket is not the pod's latest are stale. */
@@ -83,6 +86,7 @@ export class SchedulingQueue {
 
   /** Takes in a new pod, or the new state of one that is here. `isChanged`: in a way that may make it schedulable. */
   put(info: PodInfo, isChanged: boolean): void {
+    this.newest = info;
     const pod = this.#pods.get(info.key);
     if (pod === undefined || pod.info.uid !== info.uid) {
       this.delete(info.key);
@@ -92,7 +96,7 @@ export class SchedulingQueue {
         queuedMs: nowMs,
         firstSeenMs: nowMs,
         attempts: 0,
-        rejectors: new Set(),
+        rejectors: NOBODY,
         place: 'active',
       };
       this.#pods.set(info.key, added);

@@ -77,6 +77,7 @@ export function handleFor(
     disruptionBudgets: () => [],
     gangOf: () => undefined,
     nominated: () => [],
+    hasLocalRules: () => false,
     tryOn: () => undefined,
   };
 }

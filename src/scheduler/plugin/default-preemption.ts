@@ -4,16 +4,21 @@ import { referenceTo } from '../../client/event-recorder.ts';
 import { budgetViolations } from '../budget-violations.ts';
 import type { Cycle, Plugin, PostFilterOutcome, Rejection } from '../framework.ts';
 import { fitErrorMessage } from '../fit-error.ts';
-import type { NodeInfo } from '../node-info.ts';
+import { onlyTakeRoom } from '../filter-node.ts';
+import type { Beside, NodeInfo } from '../node-info.ts';
 import type { PluginFactory, PluginHandle } from '../plugin-handle.ts';
 import type { PodInfo } from '../pod-info.ts';
 import { moreImportantFirst, pickCandidate, type Candidate } from '../preemption-candidate.ts';
-import { TrialSnapshot } from '../trial-snapshot.ts';
+import { kindOf } from '../pod-kind.ts';
+import { Question, Questions } from '../question.ts';
 
 interface PreemptionArgs {
   readonly minCandidateNodesPercentage?: number;
   readonly minCandidateNodesAbsolute?: number;
 }
+
+const VICTIMS = new Questions<Beside<Candidate | Rejection>>();
+const NAMESPACES = new Question<readonly string[]>("the namespaces of the node's pods");
 
 /**
  * Makes room for a pod by deleting pods of lower priority, as few and as unimportant as will do, on one node. The pod is
@@ -71,15 +76,32 @@ function isLeavingForPreemption({ metadata, status }: Pod): boolean {
 function dryRun(cycle: Cycle, potential: readonly NodeInfo[], candidatesMax: number, handle: PluginHandle) {
   const candidates: Candidate[] = [];
   const statuses = new Map<string, Rejection>();
+  const victimsOn = victimFinder(cycle, handle);
   const offset = potential.length === 0 ? 0 : Math.floor(handle.random() * potential.length);
   for (let i = 0; i < potential.length && candidates.length < candidatesMax; i += 1) {
     const node = potential[(offset + i) % potential.length];
     if (node === undefined) continue;
-    const found = selectVictims(cycle, node, handle);
+    const found = victimsOn(node);
     if ('code' in found) statuses.set(node.name, found);
     else candidates.push(found);
   }
   return { candidates, statuses };
+}
+
+/** Pods that are alike find the same victims on a node until it changes, unless other nodes or a budget have a say. */
+function victimFinder(cycle: Cycle, handle: PluginHandle): (node: NodeInfo) => Candidate | Rejection {
+  const { pod } = cycle;
+  const question = handle.hasLocalRules(cycle) ? VICTIMS.of(`${pod.priority} ${kindOf(pod)}`) : undefined;
+  const hasBudgets = (node: NodeInfo): boolean =>
+    node
+      .answer(NAMESPACES, () => [...new Set(node.pods.values().map(({ namespace }) => namespace))])
+      .some((namespace) => handle.disruptionBudgets(namespace).length > 0);
+  return (node) => {
+    const select = (): Candidate | Rejection => selectVictims(cycle, node, handle);
+    const promised = handle.nominated(node.name);
+    if (question === undefined || !onlyTakeRoom(promised, pod) || hasBudgets(node)) return select();
+    return node.answerBeside(promised, question, select);
+  };
 }
 
 /** The pods of lower priority that must go from this node, after giving back all that need not. */
@@ -88,7 +110,7 @@ function selectVictims({ pod, snapshot }: Cycle, node: NodeInfo, handle: PluginH
   if (lower.length === 0)
     return { code: 'UnschedulableAndUnresolvable', reasons: ['No preemption victims found for incoming pod'] };
   const trial = node.with(node.pods.values().filter(({ priority }) => priority >= pod.priority));
-  const fits = (): Rejection | undefined => handle.tryOn(pod, new TrialSnapshot(snapshot, trial), trial);
+  const fits = (): Rejection | undefined => handle.tryOn(pod, snapshot, trial);
   const rejection = fits();
   if (rejection !== undefined) return rejection;
   const byImportance = lower.toSorted(moreImportantFirst);
