@@ -42,10 +42,10 @@ export function planDaemonSet(state: DaemonSetState): DaemonSetPlan {
 
 function placesOf({ set, nodes, pods }: DaemonSetState): readonly Place[] {
   const left = pods.filter((pod) => !(isPodTerminal(pod) && isDeleting(pod))); // such a one only waits to be collected
-  const byNode = Map.groupBy(left.toSorted(boundAndOldestFirst), (pod) => targetNodeOf(pod) ?? '');
+  const byNode = Map.groupBy(left, (pod) => targetNodeOf(pod) ?? '');
   return nodes.map((node) => {
     const name = node.metadata?.name ?? '';
-    return { name, fit: fitOf(set, node), pods: byNode.get(name) ?? [] };
+    return { name, fit: fitOf(set, node), pods: byNode.get(name)?.sort(boundAndOldestFirst) ?? [] };
   });
 }
 

@@ -45,9 +45,8 @@ export function fitOf({ spec }: DaemonSet, node: Node): NodeFit {
     Object.entries(pod.nodeSelector ?? {}).every(([key, value]) => facts.labels[key] === value) &&
     (required === undefined || matchesNodeSelector(required, facts));
   if (!isChosen) return { shouldRun: false, mayStay: false };
-  const tolerations = daemonTolerations(pod);
   const refusing = (node.spec?.taints ?? []).filter(
-    (taint) => taint.effect !== 'PreferNoSchedule' && !isTolerated(taint, tolerations),
+    (taint) => taint.effect !== 'PreferNoSchedule' && !isTolerated(taint, daemonTolerations(pod)),
   );
   return { shouldRun: refusing.length === 0, mayStay: refusing.every(({ effect }) => effect !== 'NoExecute') };
 }

@@ -13,6 +13,10 @@ import { daemonPod, fitOf, targetNodeOf } from './daemon-set-rules.ts';
 import { OwnedPods } from './owned-pods.ts';
 import { RevisionHistory } from './revision-history.ts';
 import { REVISION_LABEL } from './revision-rules.ts';
+import { WritePace } from './write-pace.ts';
+
+/** Each look at a set goes through all Nodes, and each Node's pod asks for one: beyond this many, looks are spaced. */
+const UNPACED_NODES = 100;
 
 /** Keeps a pod of each DaemonSet on every Node that fits. */
 export const createDaemonSetController: CreateController = (context) => {
@@ -24,6 +28,7 @@ export const createDaemonSetController: CreateController = (context) => {
     placeOf: (pod) => targetNodeOf(pod) ?? '',
   });
   const sync = new DaemonSetSync(context, owned);
+  const pace = new WritePace(context.clock);
   const controller = queuedController({
     name: 'daemonset',
     context,
@@ -31,13 +36,19 @@ export const createDaemonSetController: CreateController = (context) => {
     needs: [owned.objects, owned.pods, sync.nodes, sync.history.informer],
     connect: (queue) => {
       owned.connect(queue);
+      owned.objects.onChange((before, now) => {
+        if (before !== undefined && now === undefined) pace.forget(keyOf(before));
+      });
       sync.nodes.onChange((before, now) => {
         for (const set of owned.objects.lister.list()) if (isAffected(set, before, now)) queue.add(keyOf(set));
       });
     },
     reconcile: async (key, signal, queue) => {
       const set = owned.next(key, queue);
-      if (set !== undefined && !isDeleting(set)) await sync.run(set, signal, queue);
+      if (set === undefined || isDeleting(set)) return;
+      const paceMs = pace.waitMs(key, sync.nodes.lister.list().length - UNPACED_NODES);
+      if (paceMs > 0) return queue.addAfter(key, paceMs);
+      await sync.run(set, signal, queue);
     },
   });
   return { run: async (signal) => runTogether([controller, recorder], signal) };

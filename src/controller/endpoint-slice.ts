@@ -48,9 +48,10 @@ export const createEndpointSliceController: CreateController = (context) => {
       if (service === undefined || isDeleting(service)) return pace.forget(key);
       const selector = service.spec?.selector;
       if (selector === undefined || service.spec?.type === 'ExternalName') return;
+      const labels = selectorOfMap(selector);
       const matching = podInformer.lister
         .list(namespace)
-        .filter((pod) => isEndpointPod(pod) && matchesLabels(selectorOfMap(selector), pod.metadata?.labels));
+        .filter((pod) => matchesLabels(labels, pod.metadata?.labels) && isEndpointPod(pod));
       const zoneOf = (node: string | undefined): string | undefined =>
         nodeInformer.lister.get('', node ?? '')?.metadata?.labels?.[ZONE];
       const plan = planEndpointSlices(ownerOf(service), slices.of(key), groupsOf(service, matching, zoneOf));

@@ -111,7 +111,9 @@ export class FakeApiClient implements ApiClient {
         revision = store.revision;
         if (options.allowWatchBookmarks === true) yield bookmark(resource, revision);
       }
-      if (store.changesAfter(table, revision).length === 0 && revision >= store.compacted) await store.changed(ended);
+      if (store.changesAfter(table, revision).length > 0 || revision < store.compacted) continue;
+      revision = Math.max(revision, store.revision); // changes of other tables are looked through once
+      await store.changed(ended);
     }
   }
 
