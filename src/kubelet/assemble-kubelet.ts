@@ -23,6 +23,7 @@ import type { KubeletParts } from './kubelet-parts.ts';
 import { ProbeCounts } from './probes/probe-counts.ts';
 import type { ProbeHost, ProbeRunner } from './probes/prober.ts';
 import { readHostDns } from './sandbox/host-dns.ts';
+import { UserNamespaces } from './sandbox/user-namespaces.ts';
 import { nodeFactsReader } from './node/node-facts.ts';
 import type { RuntimeVersion } from '../host/cri/cri.ts';
 import { allocatable } from './node/node-object.ts';
@@ -256,6 +257,7 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
     },
     clusterDomain: options.clusterDomain,
     board: boardResources,
+    userNamespaces: new UserNamespaces(options),
     hostIps: options.nodeIps,
     dns: async () => ({
       clusterDns: options.clusterDns,

@@ -13,6 +13,7 @@ import type { KubeletParts } from './kubelet-parts.ts';
 import type { KubeletPaths } from './kubelet-paths.ts';
 import type { PodCgroups } from './sandbox/pod-cgroups.ts';
 import type { DnsFacts } from './sandbox/pod-dns.ts';
+import type { UserNamespaces } from './sandbox/user-namespaces.ts';
 import type { ObjectCache } from './object-cache.ts';
 import type { Refusal } from './pod-admission.ts';
 import type { EventSink } from './pod-events.ts';
@@ -42,6 +43,7 @@ export interface KubeletDeps {
   readonly containerMetrics: ContainerMetrics;
   readonly devices: Pick<DevicePlugins, 'give'>;
   readonly cgroups: PodCgroups;
+  readonly userNamespaces: UserNamespaces;
   readonly httpHook: HttpHook;
   /** See KubeletParts. */
   readonly guardPod?: KubeletParts['guardPod'];

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -48,6 +48,7 @@ export async function startContainerd(): Promise<Containerd> {
   count += 1;
   const name = `brk${process.pid % 10_000}x${count}`;
   const folder = await mkdtemp(join(tmpdir(), 'bramble-cri-'));
+  await chmod(folder, 0o711); // root of a user namespace must get to its files
   const socket = join(folder, 'c.sock');
   await exec(['ip', 'netns', 'add', name]);
   await exec(['nsenter', `--net=/run/netns/${name}`, 'ip', 'link', 'set', 'lo', 'up']);

@@ -90,6 +90,10 @@ export class FakeRuntime implements Runtime {
     return { name: 'containerd', version: '1.7.24' };
   }
 
+  async hasUserNamespaces(): Promise<boolean> {
+    return false;
+  }
+
   async conditions(): Promise<readonly RuntimeCondition[]> {
     return this.conditionsNow;
   }

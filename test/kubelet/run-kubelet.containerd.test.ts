@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { glob, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -116,10 +116,26 @@ void t.test(
       const node = await cluster.client.get(nodes, '', NODE);
       t.match(node.metadata?.labels, { 'kubernetes.io/hostname': NODE, 'node-role.kubernetes.io/worker': '' });
       t.match(node.status?.nodeInfo, {
-        containerRuntimeVersion: /^containerd:\/\/1\./,
+        containerRuntimeVersion: /^containerd:\/\/[12]\./,
         kubeletVersion: 'v1.36.0+bramble',
       });
       t.ok(await cluster.client.get(leases, 'kube-node-lease', NODE));
+    });
+
+    const canMap = await new CriRuntime(containerd.channel).hasUserNamespaces('', AbortSignal.timeout(10_000));
+    const skip = canMap ? false : 'needs containerd 2 and runc 1.2 first on the PATH';
+    await t.test('root in a user namespace is nobody on the board, and owns its volume', { skip }, async (t) => {
+      const script = 'touch /data/file; chown 7:8 /data/file; (cat /proc/self/uid_map; stat -c %u /data) >/data/file';
+      const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+      const initContainers = [{ name: 'write', image: BUSYBOX, command: ['sh', '-c', script], volumeMounts }];
+      const containers = [{ name: 'main', image: BUSYBOX, command: ['sh', '-c', SERVE] }];
+      const volumes = [{ name: 'data', emptyDir: {} }];
+      await cluster.client.create(pods, podOf('mapped', { hostUsers: false, initContainers, containers, volumes }));
+      await cluster.untilPod('mapped', 'running', ({ status }) => status?.phase === 'Running');
+      const [file = ''] = await Array.fromAsync(glob(join(folder, '**/data/file')));
+      t.match(await readFile(file, 'utf8'), /^ +0 +1879048192 +65536\n0\n$/);
+      t.match(await stat(file), { uid: 7, gid: 8 });
+      await cluster.client.delete(pods, { namespace: 'default', name: 'mapped' });
     });
 
     await t.test('runs a pod with an init container, environment and a shared emptyDir', async (t) => {

@@ -38,6 +38,20 @@ export interface CriMount {
   readonly hostPath: string;
   readonly readonly?: boolean;
   readonly propagation?: number;
+  readonly uidMappings?: readonly IdMapping[];
+  readonly gidMappings?: readonly IdMapping[];
+}
+
+export interface IdMapping {
+  readonly hostId: number;
+  readonly containerId: number;
+  readonly length: number;
+}
+
+export interface UserNamespace {
+  readonly mode: number;
+  readonly uids: readonly IdMapping[];
+  readonly gids: readonly IdMapping[];
 }
 
 export interface NamespaceOption {
@@ -45,6 +59,7 @@ export interface NamespaceOption {
   readonly pid?: number;
   readonly ipc?: number;
   readonly targetId?: string;
+  readonly usernsOptions?: UserNamespace;
 }
 
 export interface SecurityProfile {
@@ -190,11 +205,25 @@ const portMapping = message<PortMapping>('PortMapping', {
   hostIp: field(4, 'string'),
 });
 
+const idMapping = message<IdMapping>('IDMapping', {
+  hostId: field(1, 'uint32'),
+  containerId: field(2, 'uint32'),
+  length: field(3, 'uint32'),
+});
+
+const userNamespace = message<UserNamespace>('UserNamespace', {
+  mode: field(1, 'int32'),
+  uids: repeated(2, idMapping),
+  gids: repeated(3, idMapping),
+});
+
 export const mountMessage = message<CriMount>('Mount', {
   containerPath: field(1, 'string'),
   hostPath: field(2, 'string'),
   readonly: field(3, 'bool'),
   propagation: field(5, 'int32'),
+  uidMappings: repeated(6, idMapping),
+  gidMappings: repeated(7, idMapping),
 });
 
 export const namespaceOptionMessage = message<NamespaceOption>('NamespaceOption', {
@@ -202,6 +231,7 @@ export const namespaceOptionMessage = message<NamespaceOption>('NamespaceOption'
   pid: field(2, 'int32'),
   ipc: field(3, 'int32'),
   targetId: field(4, 'string'),
+  usernsOptions: field(5, userNamespace),
 });
 
 export const int64ValueMessage = message<Int64Value>('Int64Value', { value: field(1, 'int64') });

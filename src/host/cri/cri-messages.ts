@@ -51,8 +51,18 @@ const condition = message<WireCondition>('RuntimeCondition', {
   message: field(4, 'string'),
 });
 const runtimeStatus = message<{ conditions: WireCondition[] }>('RuntimeStatus', { conditions: repeated(1, condition) });
-export const statusResponse = message<{ status: { conditions: WireCondition[] } | undefined }>('StatusResponse', {
+interface WireHandler {
+  name: string;
+  features: { userNamespaces: boolean } | undefined;
+}
+const features = message<{ userNamespaces: boolean }>('RuntimeHandlerFeatures', { userNamespaces: field(2, 'bool') });
+const handler = message<WireHandler>('RuntimeHandler', { name: field(1, 'string'), features: field(2, features) });
+export const statusResponse = message<{
+  status: { conditions: WireCondition[] } | undefined;
+  runtimeHandlers: WireHandler[];
+}>('StatusResponse', {
   status: field(1, runtimeStatus),
+  runtimeHandlers: repeated(3, handler),
 });
 
 const networkConfig = message<{ podCidr: string }>('NetworkConfig', { podCidr: field(1, 'string') });

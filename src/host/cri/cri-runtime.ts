@@ -50,6 +50,11 @@ export class CriRuntime implements Runtime {
     return answer.status?.conditions ?? [];
   }
 
+  async hasUserNamespaces(runtimeHandler: string, signal: AbortSignal): Promise<boolean> {
+    const { runtimeHandlers } = await this.#call('Status', wire.empty, wire.statusResponse, {}, signal);
+    return runtimeHandlers.some(({ name, features }) => name === runtimeHandler && features?.userNamespaces === true);
+  }
+
   async cgroupDriver(signal: AbortSignal): Promise<'cgroupfs' | 'systemd' | undefined> {
     const { linux } = await this.#call('RuntimeConfig', wire.empty, wire.runtimeConfigResponse, {}, signal);
     if (linux === undefined) return undefined;

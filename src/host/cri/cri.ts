@@ -143,6 +143,8 @@ export interface ContainerEvent {
 export interface Runtime {
   version(signal: AbortSignal): Promise<RuntimeVersion>;
   conditions(signal: AbortSignal): Promise<readonly RuntimeCondition[]>;
+  /** Whether the handler maps users and volumes: containerd 2 with runc 1.2 does. Older ones may ignore the wish. */
+  hasUserNamespaces(runtimeHandler: string, signal: AbortSignal): Promise<boolean>;
   /** How it names cgroups (KEP-4033). @throws StatusError MethodNotAllowed: containerd before 2.0 does not say */
   cgroupDriver(signal: AbortSignal): Promise<'cgroupfs' | 'systemd' | undefined>;
   /** Tells the runtime the board's pod CIDR. */

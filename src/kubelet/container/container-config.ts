@@ -1,14 +1,14 @@
 import type { Container, Pod } from '../../api/objects.ts';
 import type { RuntimeImage } from '../../host/cri/cri.ts';
 import { PROPAGATION } from '../../host/cri/cri-config.ts';
-import type { ContainerConfig, CriDevice, CriMount } from '../../host/cri/cri-config.ts';
+import type { ContainerConfig, CriDevice, CriMount, UserNamespace } from '../../host/cri/cri-config.ts';
 import type { DeviceGrant } from '../../host/device-plugin.ts';
 import { containerResources } from './container-resources.ts';
 import type { LimitFacts } from './container-resources.ts';
 import { containerAnnotations, containerLabels } from '../runtime/cri-labels.ts';
 import { expandVariables } from './expand-variables.ts';
 import { containerLogPath } from '../kubelet-paths.ts';
-import { containerSecurity } from './security-context.ts';
+import { containerSecurity, withUsers } from './security-context.ts';
 
 /** What a container needs beyond its spec. */
 export interface ContainerFacts {
@@ -22,6 +22,8 @@ export interface ContainerFacts {
   /** What plugins say to give it with their devices. */
   readonly grants: readonly DeviceGrant[];
   readonly limits: LimitFacts;
+  /** The sandbox's user namespace, if it has one. */
+  readonly users?: UserNamespace | undefined;
   /** The container whose processes an ephemeral container sees. */
   readonly targetId?: string;
 }
@@ -31,7 +33,9 @@ export function containerConfig(pod: Pod, container: Container, facts: Container
   const lookup = (name: string): string | undefined => facts.environment.get(name);
   const expand = (texts: readonly string[] | undefined): readonly string[] =>
     (texts ?? []).map((text) => expandVariables(text, lookup));
-  const { grants } = facts;
+  const { grants, users } = facts;
+  // The kernel maps the owners of each mount: files on disk belong to the ids that the pod sees, whatever its range is.
+  const mapping = users === undefined ? {} : { uidMappings: users.uids, gidMappings: users.gids };
   return {
     metadata: { name: container.name, attempt: facts.restartCount },
     image: { image: facts.imageRef, userSpecifiedImage: container.image ?? '' },
@@ -43,7 +47,10 @@ export function containerConfig(pod: Pod, container: Container, facts: Container
       key,
       value,
     })),
-    mounts: [...grants.flatMap(({ mounts }) => mounts.map(grantedMount)), ...facts.mounts],
+    mounts: [...grants.flatMap(({ mounts }) => mounts.map(grantedMount)), ...facts.mounts].map((mount) => ({
+      ...mount,
+      ...mapping,
+    })),
     devices: [...grants.flatMap(({ devices }) => devices), ...facts.devices],
     cdiDevices: grants.flatMap(({ cdiDevices }) => cdiDevices),
     labels: containerLabels(pod, container),
@@ -58,7 +65,7 @@ export function containerConfig(pod: Pod, container: Container, facts: Container
     tty: container.tty === true,
     linux: {
       resources: containerResources(pod, container, facts.limits),
-      securityContext: containerSecurity(pod, container, facts.image, facts.targetId),
+      securityContext: withUsers(containerSecurity(pod, container, facts.image, facts.targetId), users),
     },
   };
 }

@@ -8,6 +8,7 @@ import type {
   NamespaceOption,
   SandboxSecurity,
   SecurityProfile,
+  UserNamespace,
 } from '../../host/cri/cri-config.ts';
 import { isHostNetwork } from '../pod-identity.ts';
 
@@ -43,6 +44,15 @@ export function namespaces(pod: Pod, targetId?: string): NamespaceOption {
     pid: isTarget ? NAMESPACE_MODE.target : own,
     ...(isTarget ? { targetId } : {}),
   };
+}
+
+/** A sandbox's or container's security context, in the pod's user namespace if it has one. */
+export function withUsers<T extends SandboxSecurity | ContainerSecurity>(
+  security: T,
+  users: UserNamespace | undefined,
+): T {
+  if (users === undefined) return security;
+  return { ...security, namespaceOptions: { ...security.namespaceOptions, usernsOptions: users } };
 }
 
 /** Settings that both the pod and the container can make: the container's win. */

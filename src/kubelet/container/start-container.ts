@@ -102,6 +102,7 @@ async function makeConfig(
     devices: containerDevices(container, facts.volumes),
     grants: [...(await deps.devices.give(pod, container, signal)), deps.claimedDevices.grant(pod, container)],
     limits: deps.limits,
+    users: facts.sandbox.linux?.securityContext?.namespaceOptions?.usernsOptions,
     ...(targetId === undefined ? {} : { targetId: latestContainer(runtimePod, targetId)?.id ?? '' }),
   });
 }

@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/objects.ts';
 import { PROTOCOL } from '../../host/cri/cri-config.ts';
-import type { DnsConfig, PortMapping, SandboxConfig } from '../../host/cri/cri-config.ts';
+import type { DnsConfig, PortMapping, SandboxConfig, UserNamespace } from '../../host/cri/cri-config.ts';
 import { sandboxLabels } from '../runtime/cri-labels.ts';
 import { isHostNetwork, isSidecar, podName, podNamespace, podUid } from '../pod-identity.ts';
 import { dottedSysctl } from '../sysctl-admission.ts';
-import { sandboxSecurity } from '../container/security-context.ts';
+import { sandboxSecurity, withUsers } from '../container/security-context.ts';
 
 /** What the sandbox needs beyond the pod. */
 export interface SandboxFacts {
@@ -13,6 +13,8 @@ export interface SandboxFacts {
   readonly logDirectory: string;
   readonly dns: DnsConfig;
   readonly cgroupParent: string;
+  /** Absent: the pod has the board's users. */
+  readonly users?: UserNamespace;
 }
 
 /** The CRI configuration of a pod's sandbox (upstream generatePodSandboxConfig). */
@@ -29,7 +31,7 @@ export function sandboxConfig(pod: Pod, facts: SandboxFacts): SandboxConfig {
     annotations: pod.metadata?.annotations ?? {},
     linux: {
       cgroupParent: facts.cgroupParent,
-      securityContext: sandboxSecurity(pod),
+      securityContext: withUsers(sandboxSecurity(pod), facts.users),
       ...(sysctls.length === 0
         ? {}
         : { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [dottedSysctl(name), value])) }),

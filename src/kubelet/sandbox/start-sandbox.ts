@@ -18,6 +18,7 @@ export async function makeSandboxConfig(deps: KubeletDeps, pod: Pod, attempt: nu
     logDirectory: podLogDir(deps.paths, pod),
     dns: podDns(pod, await deps.dns()),
     cgroupParent: deps.cgroups.parentOf(pod),
+    ...(pod.spec?.hostUsers === false ? { users: await deps.userNamespaces.of(podUid(pod)) } : {}),
   });
 }
 
@@ -38,7 +39,8 @@ export async function startSandbox(
   try {
     const handler = await deps.runtimeHandler(pod, signal);
     // This cannot be ignored: whoever asks for it relies on root in the pod being nobody on the board.
-    if (pod.spec?.hostUsers === false) throw new Error(`runtime handler "${handler}" does not support user namespaces`);
+    if (pod.spec?.hostUsers === false && !(await deps.runtime.hasUserNamespaces(handler, signal)))
+      throw new Error(`runtime handler "${handler}" does not support user namespaces`);
     return await deps.runtime.runSandbox(config, handler, signal).catch(async (error: unknown) => {
       if (!isReason(error, 'AlreadyExists')) throw error;
       await removeReserved(deps, pod, error, signal);
