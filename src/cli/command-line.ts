@@ -5,6 +5,7 @@ import { registerDoctorCommand } from './doctor/doctor-command.ts';
 import { registerEncryptionCommands } from './encryption-commands.ts';
 import { registerDrainCommands } from './drain-command.ts';
 import { registerFlashCommand } from './flash/flash-command.ts';
+import { registerHardwareCommand } from './hardware-command.ts';
 import { registerImageCommand } from './image/image-command.ts';
 import { registerRackCommands } from './rack-commands.ts';
 import { registerInventoryCommand } from './shelf/inventory-command.ts';
@@ -22,6 +23,7 @@ export async function runCommandLine(): Promise<void> {
   registerInventoryCommand(program);
   registerStatusCommand(program);
   registerDoctorCommand(program);
+  registerHardwareCommand(program);
   registerClaimCommands(program);
   registerEncryptionCommands(program);
   registerDrainCommands(program);
