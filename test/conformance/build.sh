@@ -25,13 +25,15 @@ build() {
   ginkgo) nice go build -o "$dir/bin/$1" github.com/onsi/ginkgo/v2/ginkgo ;;
   e2e.test) nice go test -c -vet=off -ldflags "$flags" -o "$dir/bin/$1" $module/test/e2e ;;
   sample-apiserver) nice go build -ldflags "$flags" -o "$dir/bin/$1" k8s.io/sample-apiserver ;;
+  etcd) nice go build -ldflags '-s -w' -o "$dir/bin/$1" go.etcd.io/etcd/server/v3 ;;
+  pebble) GOBIN=$dir/bin GOFLAGS='' nice go install github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3 ;;
   *) nice go build -ldflags "$flags" -o "$dir/bin/$1" "$module/cmd/$1" ;;
   esac
   echo "$1"
 }
 
 [ $# -gt 0 ] || set -- agnhost nnp sample-apiserver ginkgo e2e.test \
-  kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl
+  kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl etcd pebble
 for program; do build "$program"; done
 
 # Files that tests read from the module's own folder, and the certificate that agnhost serves with.
