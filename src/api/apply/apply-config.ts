@@ -4,6 +4,7 @@ import { ApplyConflict, conflictsWith, type Conflict } from './conflict.ts';
 import { inOrder } from './field-order.ts';
 import { difference, intersection, isEmptySet, NO_FIELDS, union, type FieldSet } from './field-set.ts';
 import { fieldsOf } from './fields-of.ts';
+import { ItemError } from './list-items.ts';
 import { afterUpdate, entryId, entryOf, sorted, type ManagedEntry, type Writer } from './managed-fields.ts';
 import { mergeConfig } from './merge.ts';
 import type { MapType } from './merge-type.ts';
@@ -48,7 +49,13 @@ const METADATA: FieldSet = { 'f:metadata': NO_FIELDS };
 /** The entries after an update from `old` to `now`. */
 export async function trackUpdate(old: Managed, now: UnknownObject, scope: WriteScope): Promise<ManagedEntry[]> {
   const { writer } = scope;
-  return afterUpdate(old.entries, await changesByVersion(old, now, scope), writer);
+  try {
+    return afterUpdate(old.entries, await changesByVersion(old, now, scope), writer);
+  } catch (error) {
+    // An item without its key is for validation to judge: the owners stay as they were (upstream's UpdateNoErrors).
+    if (error instanceof ItemError) return [...old.entries];
+    throw error;
+  }
 }
 
 async function changesByVersion(old: Managed, now: UnknownObject, scope: WriteScope): Promise<Map<string, Changes>> {

@@ -1,5 +1,6 @@
 import { canonicalQuantity } from '../quantity.ts';
 import { StatusError } from '../status.ts';
+import { NEVER_ABSENT } from './never-absent.ts';
 import type { FieldShape, ObjectShape, Shapes } from './shape.ts';
 
 /** A value that is not of its field's type, in the words of Go's decoder. */
@@ -20,6 +21,10 @@ interface Place {
  */
 export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes, path = ''): void {
   if (!isRecord(value)) throw mismatch(value, { struct: '', path }, shape.name);
+  for (const name of NEVER_ABSENT.get(shape.name) ?? []) {
+    const field = shape.fields.get(name)?.shape; // two groups may have a type of one name
+    if (field !== undefined) value[name] ??= field.type === 'array' ? [] : zero(field);
+  }
   for (const name of Object.keys(value)) {
     const inner = value[name];
     const field = shape.fields.get(name);
@@ -83,7 +88,7 @@ function conformNested(value: unknown, definition: string, shapes: Shapes, place
 
 function conformItems(values: unknown[], shape: FieldShape, shapes: Shapes, place: Place): unknown[] {
   for (const [i, item] of values.entries())
-    values[i] = item === null ? zero(shape) : conform(item, shape, shapes, place);
+    values[i] = item === null && shape.type !== 'object' ? zero(shape) : conform(item ?? {}, shape, shapes, place);
   return values;
 }
 
