@@ -8,7 +8,7 @@ async function main(): Promise<void> {
   const part = rest.length === 0 ? PARTS.find((one) => one.name === name) : undefined;
   if (part !== undefined) return part.run();
   if (name === 'proxy') leaveOutCompilers();
-  if (name === 'store') restartWithSettings();
+  if (['store', 'apiserver', 'scheduler', 'controller-manager'].includes(name ?? '')) restartWithSettings();
   const { runCommandLine } = await import('./cli/command-line.ts');
   return runCommandLine();
 }

@@ -3,8 +3,8 @@ const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '131072', MAL
 const NODE_FLAGS = '--max-semi-space-size=4';
 
 /**
- * Starts this process anew, in its place and under its number, with settings that only count from the start: a store that
- * somebody runs in etcd's place then holds as little memory as one that our unit runs. What is set already stays.
+ * Starts this process anew, in its place and under its number, with settings that only count from the start: a part that
+ * somebody runs in its twin's place then holds as little memory as one that our unit runs. What is set already stays.
  */
 export function restartWithSettings(): void {
   const { env, execArgv, execPath, argv } = process;
