@@ -57,6 +57,7 @@ const rackStages: readonly Stage[] = [
     'tests on the rack',
     'cluster',
     'homelab',
+    'ingress',
     'terminal',
     'wrong-boards',
     'certificates',
