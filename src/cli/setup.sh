@@ -38,6 +38,7 @@ containerd:containerd
 runc:runc
 /usr/lib/cni/bridge:containernetworking-plugins
 restic:restic
+fusermount:fuse3
 "
   ;;
 --build) need= keyring=/ ;;

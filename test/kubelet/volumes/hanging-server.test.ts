@@ -29,8 +29,10 @@ async function mountHanging(t: Test, { host }: VolumeWorld, path: string): Promi
     server.kill('SIGKILL');
     await ended;
   });
-  while (!(await readMounts()).some((mount) => mount.path === path))
+  while (!(await readMounts()).some((mount) => mount.path === path)) {
+    if (server.exitCode !== null) throw new Error('restic could not mount: it needs fuse3, which `npm test` installs');
     await new Promise((resolve) => setTimeout(resolve, 20));
+  }
   await readdir(path);
   server.kill('SIGSTOP');
 }
