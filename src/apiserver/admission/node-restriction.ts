@@ -8,6 +8,7 @@ import { nodeNameOf } from '../authorization/node-identity.ts';
 import { referencesOf } from '../authorization/pod-references.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
 import { restrictNode } from './restrict-node.ts';
+import { needsTokenFor } from './token-audiences.ts';
 
 const MIRROR = 'kubernetes.io/config.mirror';
 const CORE_KINDS: ReadonlySet<string> = new Set(['nodes', 'persistentvolumes', 'pods', 'serviceaccounts']);
@@ -122,8 +123,8 @@ function restrictStatus(attributes: AdmissionAttributes, node: string): void {
 }
 
 /**
- * A node asks for tokens of pods that run on it, and names which; for others than the API server only where the pod asks
- * for that itself, or RBAC says that nodes may.
+ * A node asks for tokens of pods that run on it, and names which; for others than the API server only where the pod's
+ * volumes need that, or RBAC says that nodes may.
  */
 async function restrictToken(
   attributes: AdmissionAttributes,
@@ -147,16 +148,11 @@ async function restrictToken(
   const audiences = spec?.audiences ?? [];
   if (audiences.length > 1) refuse(attributes, 'node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
-  if (!asksFor(pod, audience) && !(await mayAskFor(audience)))
+  if (!(await needsTokenFor(attributes, pod, audience)) && !(await mayAskFor(audience)))
     refuse(
       attributes,
       `audience ${JSON.stringify(audience)} not found in pod spec volume, ${attributes.user.name} is not authorized to request tokens for this audience`,
     );
-}
-
-function asksFor(pod: Pod, audience: string): boolean {
-  const sources = (pod.spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
-  return sources.some(({ serviceAccountToken: token }) => token !== undefined && (token.audience ?? '') === audience);
 }
 
 /** As upstream asks RBAC: the audience stands where a resource does. */

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { StatusError } from '../../../src/api/status.ts';
 import { KINDS } from '../../../src/api/kinds/rows.ts';
 import type { AdmissionAttributes } from '../../../src/apiserver/admission/admission.ts';
 import { nodeRestriction } from '../../../src/apiserver/admission/node-restriction.ts';
@@ -40,6 +41,17 @@ void t.test('NodeRestriction: a node makes Lease and CSINode of its own name onl
   t.match(await create('csinodes', '', 'w2'), /can only access CSINode with the same name as the requesting node/);
 });
 
+function askForToken(get: (...key: string[]) => Promise<object>, audiences: string[]): Promise<string> {
+  return outcomeOf({
+    kind: KINDS.find((one) => one.plural === 'serviceaccounts'),
+    subresource: 'token',
+    namespace: 'default',
+    name: 'default',
+    object: { spec: { audiences, boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'web', uid: 'u' } } },
+    registry: { get },
+  });
+}
+
 // KEP-4412: ServiceAccountNodeAudienceRestriction
 void t.test('NodeRestriction: a node gets tokens for whom its pods ask, and for no one else', async (t) => {
   const sources = [
@@ -47,18 +59,29 @@ void t.test('NodeRestriction: a node gets tokens for whom its pods ask, and for 
     { serviceAccountToken: { path: 'v', audience: 'vault' } },
   ];
   const pod = { metadata: { uid: 'u' }, spec: { nodeName: 'w1', volumes: [{ name: 'x', projected: { sources } }] } };
-  const ask = (...audiences: string[]): Promise<string> =>
-    outcomeOf({
-      kind: KINDS.find((one) => one.plural === 'serviceaccounts'),
-      subresource: 'token',
-      namespace: 'default',
-      name: 'default',
-      object: { spec: { audiences, boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'web', uid: 'u' } } },
-      registry: { get: () => Promise.resolve(pod) },
-    });
+  const ask = (...audiences: string[]): Promise<string> => askForToken(async () => pod, audiences);
   t.equal(await ask(), 'allowed');
   t.equal(await ask('vault'), 'allowed');
   t.equal(await ask('registry'), 'allowed', 'by RBAC');
   t.match(await ask('bank'), /audience "bank" not found in pod spec volume, system:node:w1 is not authorized/);
   t.match(await ask('vault', 'bank'), /node may only request 0 or 1 audiences/);
+});
+
+void t.test('NodeRestriction: a node gets the tokens that the CSI drivers of a pod ask for', async (t) => {
+  const volumes = [
+    { name: 'keys', csi: { driver: 'inline' } },
+    { name: 'lost', persistentVolumeClaim: { claimName: 'gone' } },
+    { name: 'data', ephemeral: {} },
+  ];
+  const objects: Record<string, object> = {
+    'pods/default/web': { metadata: { name: 'web', uid: 'u' }, spec: { nodeName: 'w1', volumes } },
+    'persistentvolumeclaims/default/web-data': { spec: { volumeName: 'disk' } },
+    'persistentvolumes//disk': { spec: { csi: { driver: 'claimed' } } },
+  };
+  for (const audience of ['inline', 'claimed', 'unused'])
+    objects[`csidrivers.storage.k8s.io//${audience}`] = { spec: { tokenRequests: [{ audience }] } };
+  const get = async (...key: string[]) => objects[key.join('/')] ?? Promise.reject(new StatusError('NotFound', ''));
+  t.equal(await askForToken(get, ['inline']), 'allowed');
+  t.equal(await askForToken(get, ['claimed']), 'allowed');
+  t.match(await askForToken(get, ['unused']), /audience "unused" not found in pod spec volume/);
 });
