@@ -1,4 +1,5 @@
 import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { createEventRecorder } from '../client/event-recorder.ts';
 import { readBoard } from '../host/board.ts';
 import type { RuntimeVersion } from '../host/cri/cri.ts';
@@ -27,7 +28,9 @@ export async function runKubeletWith(own: KubeletParts, given: KubeletOptions, s
   if (version === undefined) return;
   const options = await withRuntimesDriver(parts, completeOptions(given), signal);
   const { client, nodeName, rootDir } = options;
-  await mkdir(rootDir, { recursive: true, mode: 0o750 });
+  // Drivers' manifests mount these with `type: Directory`.
+  for (const folder of ['plugins', 'plugins_registry'])
+    await mkdir(join(rootDir, folder), { recursive: true, mode: 0o750 });
   const board = await readBoard({ root: '/', storage: rootDir });
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log });
   const assembled = assembleKubelet({ parts, options, board, version, recorder, metrics });

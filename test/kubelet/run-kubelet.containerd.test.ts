@@ -120,6 +120,8 @@ void t.test(
         kubeletVersion: 'v1.36.0+bramble',
       });
       t.ok(await cluster.client.get(leases, 'kube-node-lease', NODE));
+      for (const name of ['plugins', 'plugins_registry'])
+        t.same(await readdir(join(folder, 'kubelet', name)), [], `${name} is there for drivers to mount`);
     });
 
     const canMap = await new CriRuntime(containerd.channel).hasUserNamespaces('', AbortSignal.timeout(10_000));
