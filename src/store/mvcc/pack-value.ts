@@ -1,7 +1,7 @@
 /**
  * LZ77 for values in memory, with a pattern: bytes that count as standing before the value. Objects of one kind differ in
  * little, so one of them as the pattern leaves a tenth of the others. zlib knows patterns too, but takes ten times as long as
- * this to set itself up for each value. The packed form never leaves the process.
+ * this to set itself up for each value. The packed form is never written or sent.
  *
  * It is a row of: number of literal bytes, these bytes, and unless the value ends there the length of a repetition and how
  * far back its source begins. Numbers have seven bits to a byte, lowest first.
