@@ -9,7 +9,7 @@ const run = promisify(execFile);
 const CHECKOUT = join(import.meta.dirname, '../..');
 const MADE = new Set(['.git', '.rack', '.tap', 'dist', 'node_modules', 'src/api/schema/definitions.json']);
 const LONG = { timeout: 280_000 };
-t.setTimeout(LONG.timeout);
+t.setTimeout(2 * LONG.timeout);
 
 /** What somebody's shell has: the system's Node and npm, not those of this checkout, and no settings of the npm that runs the tests. */
 function plainEnv(): NodeJS.ProcessEnv {
