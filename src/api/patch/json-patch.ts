@@ -15,13 +15,10 @@ const NAMES = new Set(['add', 'remove', 'replace', 'move', 'copy', 'test']);
 export function applyJsonPatch(object: unknown, patch: unknown): unknown {
   const operations = checked(patch);
   const root = { document: object };
-  const inRoot = operations.map((operation) => ({
-    ...operation,
-    path: `/document${operation.path}`,
-    ...('from' in operation ? { from: `/document${operation.from}` } : {}),
-  }));
   let copied = 0;
-  for (const [i, operation] of inRoot.entries()) {
+  for (const given of operations) {
+    const operation = asUpstreamReads(given, root);
+    if (operation === undefined) continue;
     if (operation.op === 'copy') copied += sizeOf(Pointer.fromJSON(operation.from).get(root));
     if (copied > COPIED_BYTES_MAX)
       throw rejected(
@@ -29,7 +26,7 @@ export function applyJsonPatch(object: unknown, patch: unknown): unknown {
       );
     const [failure = null] = applyPatch(root, [operation]);
     if (failure === null) continue;
-    const { path } = operations[i] ?? operation;
+    const { path } = given;
     throw rejected(
       failure.name === 'TestError'
         ? `testing value ${path} failed`
@@ -37,6 +34,38 @@ export function applyJsonPatch(object: unknown, patch: unknown): unknown {
     );
   }
   return root.document;
+}
+
+/**
+ * Upstream takes a key that an object lacks as null, and operators rely on it: it can be replaced, and tested for.
+ * Gives what the RFC would say for the same, with paths from `root`; undefined for a test that holds.
+ */
+function asUpstreamReads(given: Operation, root: object): Operation | undefined {
+  const path = located(given.path, root, ['add', 'move', 'copy'].includes(given.op));
+  if (given.op === 'move' || given.op === 'copy') return { ...given, path, from: located(given.from, root, false) };
+  const { parent, key } = Pointer.fromJSON(path).evaluate(root);
+  if (isFields(parent) && !Object.hasOwn(parent, key)) {
+    if (given.op === 'replace') return { ...given, op: 'add', path };
+    if (given.op === 'test' && (given.value ?? null) === null) return undefined;
+  }
+  return { ...given, path };
+}
+
+/** The path from `root`. Negative indexes count from a list's end; where something is inserted, -1 is behind its last item. */
+function located(path: string, root: object, inserts: boolean): string {
+  const { tokens } = Pointer.fromJSON(`/document${path}`);
+  let value: unknown = { '': root };
+  const counted = tokens.map((token, i) => {
+    let key = token;
+    if (Array.isArray(value) && /^-[1-9]\d*$/.test(token)) {
+      const index = value.length + Number(token) + (inserts && i === tokens.length - 1 ? 1 : 0);
+      if (index < 0) throw rejected(`Unable to access invalid index: ${token}: invalid index referenced`);
+      key = String(index);
+    }
+    value = (value as Record<string, unknown> | null | undefined)?.[key];
+    return key;
+  });
+  return new Pointer(counted).toString();
 }
 
 function checked(patch: unknown): Operation[] {
