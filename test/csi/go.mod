@@ -1,0 +1,11 @@
+module bramble.test/csi
+
+go 1.26.5
+
+require (
+	github.com/kubernetes-csi/external-provisioner/v6 v6.4.1
+	github.com/kubernetes-csi/external-resizer/v2 v2.3.1
+	github.com/kubernetes-csi/external-snapshotter/client/v8 v8.7.0
+	github.com/kubernetes-csi/external-snapshotter/v8 v8.7.1
+	github.com/kubernetes-csi/node-driver-registrar v1.3.1-0.20261123145223-94d9281501c9
+)
