@@ -16,6 +16,7 @@ export interface Ask {
 
 export const MERGE = 'application/merge-patch+json';
 export const PODS_PATH = '/api/v1/namespaces/default/pods';
+export const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 const CLIENTS = 8;
 const LIFE_MS = 86_400_000;
 const READY_MS = 300_000;
@@ -25,11 +26,11 @@ const TIMEOUTS_MAX = 10;
 /** An administrator's HTTP/2 connection to an API server, and the processor time of the processes that answer it. */
 export class ApiLoad {
   readonly #session: ClientHttp2Session;
-  readonly #pids: readonly number[];
+  readonly pids: readonly number[];
 
   private constructor(session: ClientHttp2Session, pids: readonly number[]) {
     this.#session = session;
-    this.#pids = pids;
+    this.pids = pids;
   }
 
   /** Connects as soon as the server is ready. @param pids whose processor time counts */
@@ -104,7 +105,7 @@ export class ApiLoad {
 
   /** Processor time that the servers spend until the work has settled. */
   async cpuSecondsOf(work: () => Promise<void>): Promise<number> {
-    const sum = (): number => this.#pids.reduce((total, pid) => total + cpuSeconds(pid), 0);
+    const sum = (): number => this.pids.reduce((total, pid) => total + cpuSeconds(pid), 0);
     const before = sum();
     await work();
     return sum() - before;
@@ -142,7 +143,7 @@ export function webPod(name: string): object {
 }
 
 /** A container with what most have. */
-export function webContainer(name: string): object {
+function webContainer(name: string): object {
   return {
     name,
     image: 'web:1',
@@ -151,4 +152,18 @@ export function webContainer(name: string): object {
     resources: { limits: { memory: '64Mi' } },
     readinessProbe: { httpGet: { port: 80 } },
   };
+}
+
+/** A Deployment of a small web server. */
+export function deployment(name: string, replicas = 1): object {
+  const labels = { app: 'web' };
+  const template = { metadata: { labels }, spec: { containers: [webContainer('web')] } };
+  const spec = { replicas, selector: { matchLabels: labels }, template };
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec };
+}
+
+/** The server-side apply of one. */
+export function applyDeployment(name: string, replicas: number): Ask {
+  const path = `${DEPLOYMENTS}/${name}?fieldManager=bench&force=true`;
+  return { method: 'PATCH', path, body: deployment(name, replicas), type: 'application/apply-patch+yaml' };
 }

@@ -1,20 +1,23 @@
-import { openTwinCluster, startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin-cluster.ts';
-import { ApiLoad, type Ask, each, makeServiceAccount, MERGE, PODS_PATH, webPod } from './api-load.ts';
-import { processOn, processWith } from './cpu-seconds.ts';
+import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin-cluster.ts';
+import { MAKERS, openReleasedCluster } from './build.ts';
+import { installKinds } from './definitions.ts';
+import { ApiLoad, applyDeployment, type Ask, each, makeServiceAccount, MERGE, PODS_PATH, webPod } from './api-load.ts';
+import { processOn, processWith, residentMib } from './cpu-seconds.ts';
 
 /**
  * Requests per CPU second of store and API server together, beside etcd (of the PATH) and kube-apiserver where
- * BRAMBLE_TWIN_DIR names the folder of it: `node bench/api-requests.ts [pods]`. Both run at once and are asked in turns, in
- * two rounds after one that warms them; three minutes.
+ * BRAMBLE_TWIN_DIR names the folder of it: `node bench/api-requests.ts [pods=1000] [definitions=1,50,200]`. Both run at once
+ * and are asked in turns, in two rounds after one that warms them; two minutes for each number of CustomResourceDefinitions.
  */
-const [pods = 1000] = process.argv.slice(2).map(Number);
-const RUN_MS = 3000;
-const WARM_MS = 1000;
+const pods = Number(process.argv[2] ?? 1000);
+const counts = (process.argv[3] ?? '1,50,200').split(',').map(Number);
+const RUN_MS = 2000;
+const WARM_MS = 4000;
 const ROUNDS = 2;
 const PAGE = 500;
 /** Less than the hundred streams that a connection may have. */
 const WATCHES = 50;
-const CHANGES = 20;
+const CHANGES = 300;
 /** After each event of a watch, and nowhere in it. */
 const LINE_END = 10;
 
@@ -33,6 +36,11 @@ const patch = (path: string): Ask => ({
 const CASES: Readonly<Record<string, Case>> = {
   get: async (load, runMs) => load.perCpuSecond(() => ({ method: 'GET', path: anyPod() }), runMs),
   patch: async (load, runMs) => load.perCpuSecond(() => patch(anyPod()), runMs),
+  apply: async (load, runMs) =>
+    load.perCpuSecond(() => {
+      const name = `a${(serial += 1) % 50}`;
+      return applyDeployment(name, serial);
+    }, runMs),
   [`list of ${pods}`]: async (load, runMs) => load.perCpuSecond(() => ({ method: 'GET', path: PODS_PATH }), runMs),
   [`page of ${PAGE}`]: async (load, runMs) =>
     load.perCpuSecond(() => ({ method: 'GET', path: `${PODS_PATH}?limit=${PAGE}` }), runMs),
@@ -45,36 +53,43 @@ const CASES: Readonly<Record<string, Case>> = {
     }, runMs),
 };
 
-const makers: readonly Maker[] = process.env['BRAMBLE_TWIN_DIR'] === undefined ? ['bramble'] : ['bramble', 'upstream'];
-const clusters: TwinCluster[] = [];
-try {
-  const loads: ApiLoad[] = [];
-  for (const maker of makers) loads.push(await start(maker));
-  for (const [what, measure] of Object.entries(CASES)) {
-    for (const load of loads) await measure(load, WARM_MS);
-    const ratios: string[] = [];
-    let own = 0;
-    for (let round = 0; round < ROUNDS; round += 1) {
-      const found: number[] = [];
-      for (const load of loads) found.push(await measure(load, RUN_MS));
-      const [ours = 0, theirs] = found;
-      own = Math.max(own, ours);
-      if (theirs !== undefined) ratios.push((ours / theirs).toFixed(2));
+for (const count of counts) {
+  const clusters: TwinCluster[] = [];
+  try {
+    const loads: ApiLoad[] = [];
+    for (const maker of MAKERS) {
+      const cluster = await openReleasedCluster();
+      clusters.push(cluster);
+      loads.push(await start(cluster, maker, count));
     }
-    const beside = ratios.length === 0 ? '' : `; ${ratios.join(', ')} × upstream's`;
-    console.log(`${what}: ${Math.round(own)} per CPU second${beside}`);
+    for (const [what, measure] of Object.entries(CASES))
+      console.log(`${count} definitions, ${what}: ${await inTurns(loads, measure)}`);
+  } finally {
+    for (const cluster of clusters) await cluster.close();
   }
-  for (const load of loads) load.close();
-} finally {
-  for (const cluster of clusters) await cluster.close();
 }
 
-async function start(maker: Maker): Promise<ApiLoad> {
-  const cluster = await openTwinCluster();
-  clusters.push(cluster);
+async function inTurns(loads: readonly ApiLoad[], measure: Case): Promise<string> {
+  for (const load of loads) await measure(load, WARM_MS);
+  const ratios: string[] = [];
+  let own = 0;
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const found: number[] = [];
+    for (const load of loads) found.push(await measure(load, RUN_MS));
+    const [ours = 0, theirs] = found;
+    own += ours / ROUNDS;
+    if (theirs !== undefined) ratios.push((ours / theirs).toFixed(2));
+  }
+  const beside = ratios.length === 0 ? '' : `; ${ratios.join(', ')} × upstream's`;
+  const memory = loads.map(({ pids: [apiServer = 0] }) => residentMib(apiServer)).join(' against ');
+  return `${Math.round(own)} per CPU second${beside}; API server ${memory} MiB`;
+}
+
+async function start(cluster: TwinCluster, maker: Maker, definitions: number): Promise<ApiLoad> {
   const store = await startStore(cluster, maker);
   const port = await startApiServer(cluster, maker, store);
   const load = await ApiLoad.open(cluster, port, () => [processOn(port), processWith(`--listen-client-urls=${store}`)]);
+  await installKinds(load, definitions);
   await makeServiceAccount(load);
   await load.ask({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'other' } } });
   await each(pods, async (i) => load.ask({ method: 'POST', path: PODS_PATH, body: webPod(`p${i}`) }));
@@ -91,7 +106,7 @@ async function fanOut(load: ApiLoad): Promise<number> {
   const watches = Array.from({ length: WATCHES }, () => load.watch(path));
   for (const watch of watches)
     watch.on('data', (part: Buffer) => {
-      for (const byte of part) if (byte === LINE_END) heard += 1;
+      for (let at = part.indexOf(LINE_END); at >= 0; at = part.indexOf(LINE_END, at + 1)) heard += 1;
       if (heard >= WATCHES * CHANGES) resolve();
     });
   const taken = await load.cpuSecondsOf(async () => {

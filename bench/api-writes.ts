@@ -1,5 +1,16 @@
-import { openTwinCluster, startApiServer, startStore, type Maker } from '../test/cli/twin-cluster.ts';
-import { ApiLoad, type Ask, makeServiceAccount, MERGE, PODS_PATH, webContainer, webPod } from './api-load.ts';
+import { startApiServer, startStore, type Maker } from '../test/cli/twin-cluster.ts';
+import { openReleasedCluster } from './build.ts';
+import {
+  ApiLoad,
+  applyDeployment,
+  type Ask,
+  deployment,
+  DEPLOYMENTS,
+  makeServiceAccount,
+  MERGE,
+  PODS_PATH,
+  webPod,
+} from './api-load.ts';
 import { processOn } from './cpu-seconds.ts';
 
 /**
@@ -9,7 +20,6 @@ import { processOn } from './cpu-seconds.ts';
 const RUN_MS = 4000;
 const PODS = 50;
 const LEASE_PATH = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
-const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 
 const hasTwin = process.env['BRAMBLE_TWIN_DIR'] !== undefined;
 const ours = await measure('bramble');
@@ -25,7 +35,7 @@ for (const [what, perSecond] of ours) {
 }
 
 async function measure(maker: Maker): Promise<Map<string, number>> {
-  const cluster = await openTwinCluster();
+  const cluster = await openReleasedCluster();
   try {
     const store = await startStore(cluster, 'bramble');
     const port = await startApiServer(cluster, maker, store);
@@ -65,33 +75,13 @@ async function measureWrites(server: ApiLoad): Promise<Map<string, number>> {
     await load(() => ({ method: 'POST', path: DEPLOYMENTS, body: deployment(`d${next()}`) })),
   );
   for (const [what, write] of Object.entries(updates)) found.set(what, await load(write));
-  found.set(
-    'applies of Deployments',
-    await load(() => {
-      const name = `a${next() % PODS}`;
-      const body = { ...deployment(name), apiVersion: 'apps/v1', kind: 'Deployment' };
-      body.spec.replicas = serial;
-      return {
-        method: 'PATCH',
-        path: `${DEPLOYMENTS}/${name}?fieldManager=bench&force=true`,
-        body,
-        type: 'application/apply-patch+yaml',
-      };
-    }),
-  );
+  found.set('applies of Deployments', await load(() => applyDeployment(`a${next() % PODS}`, serial)));
   const forget = { metadata: { managedFields: [{}] } };
   for (const name of names)
     for (const path of [PODS_PATH, LEASE_PATH])
       await server.ask({ method: 'PATCH', path: `${path}/${name}`, body: forget, type: MERGE });
   for (const [what, write] of Object.entries(updates)) found.set(`${what}, owners forgotten`, await load(write));
   return found;
-}
-
-function deployment(name: string): { metadata: object; spec: { replicas: number } } {
-  const labels = { app: 'web' };
-  const template = { metadata: { labels }, spec: { containers: [webContainer('web')] } };
-  const spec = { replicas: 1, selector: { matchLabels: labels }, template };
-  return { metadata: { name }, spec };
 }
 
 function lease(name: string, round: number): object {

@@ -6,13 +6,16 @@ import { isReason } from '../src/api/status.ts';
 import type { Resource } from '../src/client/api-client.ts';
 import { createHttpApiClient } from '../src/client/http-api-client.ts';
 import { loadKubeconfig } from '../src/client/kubeconfig.ts';
-import { persistentVolumeClaims, pods } from '../src/client/resources.ts';
+import { persistentVolumeClaims, persistentVolumes, pods } from '../src/client/resources.ts';
+import { withDrivers } from '../test/csi/drivers.ts';
+import { Home } from '../test/homelab/home.ts';
 import { installProgram } from '../test/homelab/install-images.ts';
 import { openRack, type Rack } from '../test/rack/harness.ts';
 
 /**
- * From a claim to a pod that runs with it, and what that writes to cards, beside local-path-provisioner on the same rack:
- * `sudo npm run up`, then `sudo node bench/claims.ts [claims]`. Its program is what `npm run homelab -- local-path-provisioner`
+ * From a claim to a pod that runs with it, and what that writes to cards, on the same rack beside local-path-provisioner
+ * and beside `folders`, a CSI driver with upstream's sidecars (test/csi):
+ * `sudo npm run up`, then `sudo node bench/claims.ts [claims]`. The first peer is what `npm run homelab -- local-path-provisioner`
  * builds. Bytes are those of processes that were there before: its helper pods' own are left out.
  */
 const COUNT = Number(process.argv[2] ?? 10);
@@ -116,8 +119,10 @@ const manifest = whole
 await rack.kubectl(['apply', '-f', '-'], manifest);
 const deployment = ['deployment/local-path-provisioner', '-n', 'local-path-storage'];
 await rack.kubectl(['rollout', 'status', ...deployment, '--timeout=50s']);
-const results = new Map<string, Result>(['local', 'local-path'].map((name) => [name, { times: [], bytes: 0 }]));
-try {
+const results = new Map<string, Result>(
+  ['local', 'local-path', 'folders'].map((name) => [name, { times: [], bytes: 0 }]),
+);
+async function takeTurns(): Promise<void> {
   for (let turn = 0; turn <= COUNT; turn += 1) {
     for (const [name, result] of results) {
       const claim = `bench-${name}-${turn}`;
@@ -126,19 +131,28 @@ try {
       const after = await written(rack);
       await remove(pods, claim);
       await remove(persistentVolumeClaims, claim);
+      await until('the volume is gone', async () =>
+        (await client.list(persistentVolumes)).items.every(({ spec }) => spec?.claimRef?.name !== claim),
+      );
       if (turn === 0) continue; // programs are read from the disk
       result.times.push(tookMs);
       for (const [process, bytes] of after) result.bytes += bytes - (before.get(process) ?? bytes);
     }
   }
+}
+try {
+  await withDrivers(new Home(rack, signal), takeTurns);
 } finally {
   await rack.kubectl(['delete', '--wait=false', '--ignore-not-found', '-f', '-'], manifest);
   client.close();
 }
-for (const [name, { times, bytes }] of results) {
-  const sorted = times.toSorted((a, b) => a - b);
-  const at = (part: number): string => `${Math.round(sorted[Math.floor((sorted.length - 1) * part)] ?? 0)} ms`;
-  process.stdout.write(
-    `${name.padEnd(12)} claim → running pod: p50 ${at(0.5)}, longest ${at(1)}; ${Math.round(bytes / COUNT / 1024)} KiB written per claim\n`,
-  );
+const figures = [...results].map(([name, { times, bytes }]) => ({
+  name,
+  ms: times.toSorted((a, b) => a - b)[times.length >> 1] ?? NaN,
+  kib: bytes / COUNT / 1024,
+}));
+for (const one of figures) {
+  const told = (unit: 'ms' | 'kib'): string =>
+    `${Math.round(one[unit])} (${(one[unit] / (figures[0]?.[unit] ?? NaN)).toFixed(1)} × ours)`;
+  console.log(`${one.name.padEnd(12)} claim → running pod, median ms: ${told('ms')}; KiB written: ${told('kib')}`);
 }

@@ -9,16 +9,16 @@ export function cpuSeconds(pid: number): number {
   return ticks / TICKS_PER_SECOND;
 }
 
-/** The API server that listens on this port; 0 when there is none. */
+/** The API server that listens on this port. @throws Error when there is none */
 export function processOn(port: number): number {
   return processWith(`--secure-port=${port}`);
 }
 
-/** The process that was started with this argument; 0 when there is none. */
+/** The process that was started with this argument. @throws Error when there is none */
 export function processWith(argument: string): number {
   for (const file of globSync('/proc/[0-9]*/cmdline'))
     if (readOr(file).split('\0').includes(argument)) return Number(file.split('/')[2]);
-  return 0;
+  throw new Error(`no process runs with ${argument}`);
 }
 
 /** Resident memory of a process. */

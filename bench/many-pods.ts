@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openTwinCluster, startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin-cluster.ts';
+import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin-cluster.ts';
+import { openReleasedCluster } from './build.ts';
 import { ApiLoad, each, makeServiceAccount, PODS_PATH, webPod } from './api-load.ts';
 import { processOn, processWith, residentMib } from './cpu-seconds.ts';
 
@@ -31,7 +32,7 @@ function print(what: string, unit: string, read: (result: Result) => number): vo
 }
 
 async function measure(maker: Maker): Promise<Result> {
-  const cluster = await openTwinCluster();
+  const cluster = await openReleasedCluster();
   try {
     const store = await startStore(cluster, maker);
     const port = await startApiServer(cluster, maker, store, 'first');

@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startLoad, untilReady } from './memory-load.ts';
+import { installApps, startLoad, untilReady } from './memory-load.ts';
 
 /**
  * One control board of bench/memory.ts: process 1 of namespaces that it was started in, where it stands in the place of
@@ -68,6 +68,9 @@ const COMMANDS: Readonly<Record<string, (argument: string) => Promise<unknown>>>
   async load(argument) {
     const [nodes = 0, deployments = 0] = argument.split(',').map(Number);
     running = await startLoad(nodes, deployments, new AbortController().signal);
+  },
+  async install(kindsFolder) {
+    return installApps(kindsFolder, new AbortController().signal);
   },
   async pods() {
     return running();

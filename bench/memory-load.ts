@@ -1,17 +1,24 @@
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Deployment, Node, Pod } from '../src/api/objects.ts';
+import type { Deployment, KubeObject, Node, Pod } from '../src/api/objects.ts';
+import { parseYamlDocuments } from '../src/api/yaml.ts';
 import { configFromFiles } from '../src/client/credentials.ts';
 import { createHttpApiClient, type HttpApiClient } from '../src/client/http-api-client.ts';
 import { createInformerSet } from '../src/client/informer-set.ts';
 import { createInformer } from '../src/client/informer.ts';
 import { deployments, endpointSlices, nodes, pods, services } from '../src/client/resources.ts';
 import { systemClock } from '../src/host/clock.ts';
+import { exec } from '../src/host/exec.ts';
 import { silentLog as log } from '../src/host/log.ts';
 import { NodeLease } from '../src/kubelet/node/node-lease.ts';
+import { debianBin } from '../test/debian-programs.ts';
+import { APPS, manifestOf } from '../test/homelab/apps.ts';
 
 /** What other boards' agents ask of an API server: their connections, watches, Leases and statuses; and their pods. */
 const PKI = '/var/lib/bramble/pki';
 const BEAT_MS = 60_000;
+
+type Manifest = KubeObject & { readonly spec?: { readonly names?: object } };
 
 function openClient(): HttpApiClient {
   const file = (name: string): string => join(PKI, name);
@@ -50,11 +57,62 @@ export async function startLoad(
   const all = createInformer(client, pods, { log });
   let next = 2;
   all.onChange((_, pod) => {
-    if (pod?.status?.phase !== 'Pending' || pod.spec?.nodeName === undefined) return;
+    if (pod?.status?.phase !== 'Pending' || pod.spec?.nodeName?.startsWith('node-') !== true) return;
     void markRunning(client, pod, `10.244.9.${next++ % 250}`, signal).catch(() => undefined);
   });
   void all.run(signal);
   return () => all.lister.list().filter(({ status }) => status?.phase === 'Running').length;
+}
+
+/**
+ * Applies all that the apps of test/homelab bring, with the custom kinds of their real programs. Webhooks come last, since no pod
+ * answers for them here. Gives how many objects that were.
+ */
+export async function installApps(kindsFolder: string, signal: AbortSignal): Promise<number> {
+  const kinds = globSync(join(kindsFolder, '*.yaml')).map((file) => readFileSync(file, 'utf8'));
+  const objects = [...kinds, ...APPS.map(manifestOf)].flatMap((text) => parseYamlDocuments(text) as Manifest[]);
+  const turnOf = ({ kind = '', spec }: Manifest): number => {
+    // A definition without names only adds its webhook to one that is there.
+    if (kind === 'CustomResourceDefinition') return spec?.names === undefined ? 2 : 0;
+    return /WebhookConfiguration|APIService/.test(kind) ? 2 : 1;
+  };
+  const keys = [
+    `--certificate-authority=${PKI}/ca.crt`,
+    `--client-certificate=${PKI}/admin.crt`,
+    `--client-key=${PKI}/admin.key`,
+  ];
+  const kubectl = [
+    join(debianBin('trixie'), 'kubectl'),
+    '--server=https://127.0.0.1:6443',
+    '--cache-dir=/run/bramble/kubectl',
+    ...keys,
+  ];
+  for (const turn of [0, 1, 2]) {
+    const input = JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'List',
+      items: objects.filter((one) => turnOf(one) === turn),
+    });
+    await exec(
+      [
+        ...kubectl,
+        'apply',
+        '--server-side',
+        `--field-manager=turn${turn}`,
+        '--force-conflicts',
+        '--validate=false',
+        '-f',
+        '-',
+      ],
+      {
+        input,
+        signal,
+        timeoutMs: 600_000,
+      },
+    );
+    await systemClock.sleepMs(2000, signal);
+  }
+  return objects.length;
 }
 
 async function startNode(name: string, pattern: Node, signal: AbortSignal): Promise<void> {

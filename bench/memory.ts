@@ -3,14 +3,15 @@ import { mkdirSync, mkdtempSync, rmSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fetchDebianPrograms } from '../test/debian-programs.ts';
 import { build } from './build.ts';
 import { PRIVATE, type Usage } from './memory-board.ts';
 
 /**
  * Memory and processor time at rest of the processes of three control boards, with 5 nodes and 50 pods, as root with
- * containerd: `node bench/memory.ts [entry]`; without an entry it compiles what a release runs. Takes 4 minutes: a first
+ * containerd: `node bench/memory.ts [entry]`; without an entry it compiles what a release runs. Takes 7 minutes: a first
  * start, a pulled plug of all boards, and a second start with what the first has compiled; then two more nodes and the pods
- * come. The parts are the real ones, with their units' environment, and Raft, mutual TLS, multicast DNS and the floating
+ * come, and at last all that the apps of test/homelab bring (Go fetches their custom kinds). The parts are the real ones, with their units' environment, and Raft, mutual TLS, multicast DNS and the floating
  * address between them; the two nodes' agents are acted for by a client. "rss" counts some 50 MB that all processes of
  * node share; "pss" shares them out; "own" is what one process alone holds. "cpu" is of one core of this machine, with the
  * programs that a part runs.
@@ -23,7 +24,10 @@ const DEPLOYMENTS = 5;
 const FIRST_MS = 25_000;
 /** Longer than until the parts give back what the start took. */
 const LOADED_MS = 65_000;
-const CPU_MS = 60_000;
+/** The same for an installation, whose long texts are packed after a minute and a half. */
+const INSTALLED_MS = 130_000;
+const CPU_MS = 30_000;
+const PROGRAMS = join(CHECKOUT, 'node_modules/.cache/homelab');
 
 /** A board's process, told what to do. */
 class Board {
@@ -40,7 +44,7 @@ class Board {
   async tell(command: string, argument = ''): Promise<unknown> {
     const answered = new Promise<{ answer?: unknown; error?: string }>((settle) => {
       this.#child.once('message', (message) => settle(message as object));
-      this.#child.once('exit', () => settle({ error: 'a board has ended' }));
+      this.#child.removeAllListeners('exit').once('exit', () => settle({ error: 'a board has ended' }));
     });
     this.#child.send([command, argument]);
     const { answer, error } = await answered;
@@ -80,7 +84,7 @@ async function run(boards: readonly Board[]): Promise<void> {
   if (first === undefined) return;
   const all = async (command: string, argument = ''): Promise<unknown[]> =>
     Promise.all(boards.map(async (board) => board.tell(command, argument)));
-  await first.tell('make', 'found: true\n');
+  await first.tell('make');
   const token = await first.tell('init');
   await first.tell('start');
   for (const board of others) await board.tell('make', `token: ${JSON.stringify(token)}\n`);
@@ -92,17 +96,21 @@ async function run(boards: readonly Board[]): Promise<void> {
   await sleep(FIRST_MS);
   await all('untilReady');
   await first.tell('load', `${NODES},${DEPLOYMENTS}`);
-  await sleep(LOADED_MS);
-  const usages = (await all('measure', String(CPU_MS))) as [string, Usage][][];
-  console.log(`${BOARDS + NODES} nodes and ${String(await first.tell('pods'))} pods; of one core of this machine`);
-  usages.forEach((usage, i) => print(`c${i + 1}`, usage));
+  const report = async (afterMs: number, what: string): Promise<void> => {
+    await sleep(afterMs);
+    const usages = (await all('measure', String(CPU_MS))) as [string, Usage][][];
+    console.log(`${BOARDS + NODES} nodes, ${String(await first.tell('pods'))} pods, ${what}`);
+    usages.forEach((usage, i) => print(`c${i + 1}`, usage));
+  };
+  await report(LOADED_MS, 'nothing else');
+  await report(INSTALLED_MS, `${String(await first.tell('install', join(PROGRAMS, 'kinds')))} objects of 37 apps`);
 }
 
 function print(board: string, parts: readonly [string, Usage][]): void {
   const sum = (what: keyof Usage): number => parts.reduce((total, [, usage]) => total + usage[what], 0);
   const total = { rss: sum('rss'), pss: sum('pss'), own: sum('own'), cpu: sum('cpu') };
   for (const [name, { rss, pss, own, cpu }] of [...parts, ['sum', total] as const]) {
-    const mb = Object.entries({ rss, pss, own }).map(([what, value]) => `${what} ${value.toFixed(0).padStart(4)} MB`);
+    const mb = Object.entries({ rss, pss, own }).map(([what, value]) => `${what} ${value.toFixed(0).padStart(4)} MiB`);
     console.log(`  ${board} ${name.padEnd(8)}${mb.join('  ')}  cpu ${cpu.toFixed(1)} %`);
   }
 }
@@ -125,6 +133,8 @@ if (given !== undefined && apart === 'apart') {
   await measure(given, inside);
   process.exit();
 }
+await fetchDebianPrograms();
+execFileSync('sh', [join(CHECKOUT, 'test/homelab/build.sh'), PROGRAMS, '--kinds'], { stdio: 'inherit' });
 const folder = mkdtempSync(join(tmpdir(), 'bench-memory-'));
 try {
   process.exitCode = await runApart(given === undefined ? build(folder) : resolve(given), folder);

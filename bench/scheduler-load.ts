@@ -2,8 +2,9 @@ import type { Pod, PodSpec } from '../src/api/objects.ts';
 import type { ApiClient } from '../src/client/api-client.ts';
 import { nodes, pods, serviceAccounts } from '../src/client/resources.ts';
 import { readyNode } from '../test/controller/fake-boards.ts';
+import { each } from './api-load.ts';
 
-/** What a scheduler has to do: nodes, pods that are on them before it starts, and pods that come while it runs. */
+/** What a scheduler has to do: nodes, pods that are on them already, and pods that wait for one. */
 export interface Load {
   readonly nodes: number;
   readonly podsPerNode: number;
@@ -32,11 +33,8 @@ export const ALL_SHAPES = Object.keys(SHAPES) as readonly Shape[];
 
 const ZONES = 4;
 const NODE_CPU = 64;
-/** Full nodes keep so much for the pod that shows that the scheduler works. */
-const SPARE_CPU = 1;
-const AT_ONCE = 32;
 
-/** How many pods come while the scheduler runs: one in three nodes' worth where each must push another one out. */
+/** How many pods wait for a node: one in three nodes' worth where each must push another one out. */
 export function arrivals({ nodes: count, podsPerNode, shape }: Load): number {
   return Math.ceil((count * podsPerNode) / (shape === 'preemption' ? 3 : 1));
 }
@@ -51,20 +49,20 @@ export async function arrange(client: ApiClient, load: Load): Promise<void> {
   await client.request('POST', path, { metadata: { name: 'important' }, value: 1000 });
   await each(load.nodes * load.podsPerNode, async (i) => {
     const spec = { nodeName: `n${i % load.nodes}`, terminationGracePeriodSeconds: 0 };
-    await client.create(pods, podOf(`low${i}`, 'low', (NODE_CPU - SPARE_CPU) / load.podsPerNode, spec));
+    await client.create(pods, podOf(`low${i}`, 'low', NODE_CPU / load.podsPerNode, spec));
   });
 }
 
 /** Creates the pods that the scheduler is measured by. */
 export async function arrive(client: ApiClient, load: Load): Promise<void> {
-  const cpu = load.shape === 'preemption' ? (NODE_CPU - SPARE_CPU) / load.podsPerNode : 0.1;
+  const cpu = load.shape === 'preemption' ? NODE_CPU / load.podsPerNode : 0.1;
   await each(arrivals(load), async (i) => {
     await client.create(pods, podOf(`p${i}`, 'bench', cpu, SHAPES[load.shape]));
   });
 }
 
 /** A pod of one container. @param cpu in cores */
-export function podOf(name: string, app: string, cpu: number, spec: Partial<PodSpec>): Pod {
+function podOf(name: string, app: string, cpu: number, spec: Partial<PodSpec>): Pod {
   const requests = { cpu: `${Math.floor(cpu * 1000)}m`, memory: '64Mi' };
   return {
     apiVersion: 'v1',
@@ -82,13 +80,4 @@ async function addNode(client: ApiClient, index: number): Promise<void> {
   const status = { ...node.status, capacity: resources, allocatable: resources };
   await client.create(nodes, { ...node, metadata: { name, labels }, status });
   await client.patch(nodes, { namespace: '', name }, { type: 'merge', body: { spec: { taints: null } } });
-}
-
-/** Some at once. */
-async function each(count: number, act: (index: number) => Promise<void>): Promise<void> {
-  let next = 0;
-  const worker = async (): Promise<void> => {
-    while (next < count) await act(next++);
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, worker));
 }

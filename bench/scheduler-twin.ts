@@ -1,31 +1,23 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiClient } from '../src/client/api-client.ts';
-import { pods } from '../src/client/resources.ts';
-import { openTwinCluster, startApiServer, startScheduler, startStore, type Maker } from '../test/cli/twin-cluster.ts';
+import { coreEvents, pods } from '../src/client/resources.ts';
+import { startApiServer, startScheduler, startStore, type Maker } from '../test/cli/twin-cluster.ts';
 import { until } from '../test/controller/real-cluster.ts';
-import { cpuSeconds } from './cpu-seconds.ts';
-import { ALL_SHAPES, arrange, arrivals, arrive, podOf, type Load, type Shape } from './scheduler-load.ts';
+import { openReleasedCluster } from './build.ts';
+import { cpuSeconds, residentMib } from './cpu-seconds.ts';
+import { ALL_SHAPES, arrange, arrivals, arrive, type Load, type Shape } from './scheduler-load.ts';
 
 /**
  * Our scheduler as a process before our API server, and kube-scheduler at the same where BRAMBLE_TWIN_DIR names the folder of
- * it: `node bench/scheduler-twin.ts [nodes] [pods per node] [shapes]`. The scheduler runs and has placed a pod before the
- * others come. Pods per CPU second of the scheduler, which other work on the machine does not change much, per second of the
- * clock, which it does, and its memory.
+ * it: `node bench/scheduler-twin.ts [nodes=100] [pods per node=30] [shapes]`. All pods wait when the scheduler starts, or the
+ * clock would measure who makes them. From that start until the last has its node: pods per CPU second of the scheduler, and
+ * per second of the clock; then its memory, and the Events that it has written, of which both drop some in a burst.
  */
-const [nodeCount = '100', podsPerNode = '10', shapes = ALL_SHAPES.join(',')] = process.argv.slice(2);
-const WITHIN_MS = 600_000;
-/** As the unit of a control board starts it, and kube-scheduler without the limits on its own requests. */
-const MORE = {
-  bramble: {
-    env: {
-      NODE_OPTIONS: '--max-semi-space-size=4 --max-old-space-size=400',
-      NODE_COMPILE_CACHE: join(tmpdir(), 'bramble-bench-code'),
-    },
-  },
-  upstream: { flags: ['--kube-api-qps=5000', '--kube-api-burst=5000', '--leader-elect=false'] },
-};
+const [nodeCount = '100', podsPerNode = '30', shapes = ALL_SHAPES.join(',')] = process.argv.slice(2);
+const WITHIN_MS = 1_800_000;
+/** kube-scheduler without the limits on its own requests. */
+const UPSTREAM_FLAGS = ['--kube-api-qps=5000', '--kube-api-burst=5000', '--leader-elect=false'];
 
 /** It would be renewed all the while: more often by ours, and longer on a busy machine. */
 const WITHOUT_LEASE = {
@@ -38,6 +30,7 @@ interface Result {
   readonly podsPerCpuSecond: number;
   readonly podsPerSecond: number;
   readonly megabytes: number;
+  readonly events: number;
 }
 
 for (const shape of shapes.split(',') as Shape[]) {
@@ -45,17 +38,17 @@ for (const shape of shapes.split(',') as Shape[]) {
   const ours = await measure('bramble', load);
   const theirs = process.env['BRAMBLE_TWIN_DIR'] === undefined ? undefined : await measure('upstream', load);
   const beside = (name: keyof Result): string => {
-    const ratio = theirs === undefined ? '' : ` (${(ours[name] / theirs[name]).toFixed(2)} × kube-scheduler)`;
+    const ratio = theirs === undefined ? '' : ` (${(ours[name] / theirs[name]).toFixed(2)} ×)`;
     return `${Math.round(ours[name])}${ratio}`;
   };
   console.log(
     `${load.nodes} nodes, ${arrivals(load)} pods, ${shape}: ${beside('podsPerCpuSecond')} pods per CPU second,`,
-    `${beside('podsPerSecond')} per second, ${beside('megabytes')} MB`,
+    `${beside('podsPerSecond')} per second, ${beside('megabytes')} MiB, ${beside('events')} Events`,
   );
 }
 
 async function measure(maker: Maker, load: Load): Promise<Result> {
-  const cluster = await openTwinCluster();
+  const cluster = await openReleasedCluster();
   try {
     const port = await startApiServer(cluster, 'bramble', await startStore(cluster, 'bramble'));
     const client = await cluster.client(port);
@@ -64,26 +57,29 @@ async function measure(maker: Maker, load: Load): Promise<Result> {
     await arrange(client, load);
     const config = cluster.file('scheduler.yaml');
     writeFileSync(config, JSON.stringify(WITHOUT_LEASE));
-    const own = maker === 'bramble' ? { flags: [`--config=${config}`] } : {};
-    const { pid = 0 } = await startScheduler(cluster, maker, port, { ...MORE[maker], ...own });
-    await client.create(pods, podOf('first', 'bench', 0.001, {}));
-    await untilAllPlaced(client);
-    const [startCpu, startMs] = [cpuSeconds(pid), performance.now()];
     await arrive(client, load);
-    await untilAllPlaced(client);
     const count = arrivals(load);
+    const flags = maker === 'bramble' ? [`--config=${config}`] : UPSTREAM_FLAGS;
+    const { pid = 0 } = await startScheduler(cluster, maker, port, flags);
+    const startMs = performance.now();
+    await untilAllPlaced(client, count);
     return {
-      podsPerCpuSecond: count / (cpuSeconds(pid) - startCpu),
+      podsPerCpuSecond: count / cpuSeconds(pid),
       podsPerSecond: (count * 1000) / (performance.now() - startMs),
-      megabytes: Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024,
+      megabytes: residentMib(pid),
+      events: 1 + ((await client.list(coreEvents, { limit: 1 })).metadata.remainingItemCount ?? 0),
     };
   } finally {
     await cluster.close();
   }
 }
 
-async function untilAllPlaced(client: ApiClient): Promise<void> {
+/** Asks the more seldom the more pods there are, since each question costs the API server a look at all. */
+async function untilAllPlaced(client: ApiClient, count: number): Promise<void> {
   const unbound = { namespace: 'default', fieldSelector: 'spec.nodeName=', limit: 1 };
-  const isDone = async (): Promise<boolean> => (await client.list(pods, unbound)).items.length === 0;
+  const isDone = async (): Promise<boolean> => {
+    await sleep(count / 50);
+    return (await client.list(pods, unbound)).items.length === 0;
+  };
   await until(async () => isDone().catch(() => false), WITHIN_MS);
 }

@@ -30,8 +30,8 @@ export interface TwinCluster {
   readonly close: () => Promise<void>;
 }
 
-/** Makes the keys; starts nothing. */
-export async function openTwinCluster(): Promise<TwinCluster> {
+/** Makes the keys; starts nothing. @param entry the file that runs `bramble` */
+export async function openTwinCluster(entry = MAIN): Promise<TwinCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'bramble-twins-'));
   const children: ChildProcess[] = [];
   const clients: HttpApiClient[] = [];
@@ -68,7 +68,7 @@ export async function openTwinCluster(): Promise<TwinCluster> {
       return file(`${name}.kubeconfig`);
     },
     start: (name, program, argv, env = {}) => {
-      const [path, before] = program === 'bramble' ? [process.execPath, [MAIN]] : [program, []];
+      const [path, before] = program === 'bramble' ? [process.execPath, [entry]] : [program, []];
       const log = openSync(file(`${name}.log`), 'a');
       const child = spawn(path, [...before, ...argv], {
         stdio: ['ignore', log, log],
@@ -151,18 +151,18 @@ export async function startApiServer(
   return port;
 }
 
-/** Starts a scheduler. @param more flags and environment of this maker's */
+/** Starts a scheduler. @param flags more of this maker's */
 export async function startScheduler(
   cluster: TwinCluster,
   maker: Maker,
   port: number,
-  more: { readonly flags?: readonly string[]; readonly env?: NodeJS.ProcessEnv } = {},
+  flags: readonly string[] = [],
 ): Promise<ChildProcess> {
   const kubeconfig = await cluster.kubeconfig('scheduler', port, { commonName: 'system:kube-scheduler' });
   const ours = maker === 'bramble';
-  const argv = ['--secure-port=0', `--kubeconfig=${kubeconfig}`, ...(more.flags ?? [])];
+  const argv = ['--secure-port=0', `--kubeconfig=${kubeconfig}`, ...flags];
   const program = ours ? 'bramble' : twin('kube-scheduler');
-  return cluster.start('scheduler', program, [...(ours ? ['scheduler'] : []), ...argv], more.env);
+  return cluster.start('scheduler', program, [...(ours ? ['scheduler'] : []), ...argv]);
 }
 
 /** Starts a controller manager. */

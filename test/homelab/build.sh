@@ -1,8 +1,10 @@
 #!/bin/sh
 # Builds the real programs of programs.txt with Go 1.26 or newer, each that is not there yet; says which could not be built.
-#   sh test/homelab/build.sh <folder>
+#   sh test/homelab/build.sh <folder> [program...]     all, unless some are named
+#   sh test/homelab/build.sh <folder> --kinds          only fetches their custom kinds
 set -eu
 dir=${1:?a folder for the programs}
+shift
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$dir/bin" "$dir/kinds" "$dir/modules"
 openapi=k8s.io/kube-openapi@v0.0.0-20260317180543-43fb72c5454a
@@ -10,6 +12,7 @@ export CGO_ENABLED=0 GOFLAGS=-mod=mod GOWORK=off
 
 grep -v '^#' "$here/programs.txt" | while read -r name version package kinds; do
   [ -e "$dir/bin/$name" ] && continue
+  case " $* " in '  ' | ' --kinds ' | *" $name "*) ;; *) continue ;; esac
   module=${version%@*}
   folder=$dir/modules/$(echo "$version" | tr / _)
   # A module of our own that requires the program's: `go install` refuses modules that replace others.
@@ -27,6 +30,7 @@ grep -v '^#' "$here/programs.txt" | while read -r name version package kinds; do
       sed '/{{/d' "$file"
     done >"$dir/kinds/$name.yaml"
   fi
+  [ "$*" != --kinds ] || continue
   [ "$package" = . ] && package=$module || package=$module/$package
   if (cd "$folder" && nice go build -trimpath -ldflags '-s -w' -o "$dir/bin/$name" "$package" 2>"$folder/$name.log"); then
     echo "built $name"

@@ -25,7 +25,8 @@ const wanted = APPS.filter(({ name }) => names.length === 0 || names.includes(na
 const controller = new AbortController();
 process.once('SIGINT', () => controller.abort());
 const programs = join(import.meta.dirname, '../../node_modules/.cache/homelab');
-if (wanted.some((app) => app.programs !== undefined)) await buildPrograms();
+const needed = wanted.flatMap((app) => app.programs ?? []);
+if (needed.length > 0) await buildPrograms();
 
 const rack = await openRack('cluster', controller.signal);
 await installImages(rack, programs, wanted);
@@ -47,6 +48,8 @@ async function buildPrograms(): Promise<void> {
     process.stdout.write('no Go here: apps whose own program is not there yet are skipped\n');
     return;
   }
-  const { stdout } = await exec(['sh', join(import.meta.dirname, 'build.sh'), programs], { timeoutMs: 3_600_000 });
+  const { stdout } = await exec(['sh', join(import.meta.dirname, 'build.sh'), programs, ...needed], {
+    timeoutMs: 3_600_000,
+  });
   process.stdout.write(stdout);
 }
