@@ -83,6 +83,7 @@ export async function installApps(kindsFolder: string, signal: AbortSignal): Pro
   ];
   const kubectl = [
     join(debianBin('trixie'), 'kubectl'),
+    '--kubeconfig=/dev/null',
     '--server=https://127.0.0.1:6443',
     '--cache-dir=/run/bramble/kubectl',
     ...keys,
