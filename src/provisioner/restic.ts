@@ -36,6 +36,8 @@ const MODESTLY = ['choom', '-n', '800', '--', 'nice', '-n', '19', 'ionice', '-c'
 const KEEP = ['--keep-last', '3', '--keep-daily', '7', '--keep-weekly', '4', '--keep-monthly', '6'];
 /** Without `--group-by`, what a volume had on another board or disk would be kept for ever. */
 const ONE_GROUP = ['--group-by', ''];
+/** A board that died while it tidied has left its lock, which would keep out all who read. What is read is checked anyway. */
+const READING = '--no-lock';
 
 /** Copies a folder or file. @returns the copy's id */
 export async function makeCopy(repository: Repository, path: string, signal: AbortSignal): Promise<string> {
@@ -57,7 +59,7 @@ export async function tidyCopies(repository: Repository, read: 'all' | number, s
 
 /** The copies that are there, oldest first. */
 export async function listCopies(repository: Repository, signal: AbortSignal): Promise<readonly Snapshot[]> {
-  const { stdout } = await restic(repository, ['snapshots', '--json'], signal);
+  const { stdout } = await restic(repository, ['snapshots', READING, '--json'], signal);
   return JSON.parse(stdout) as Snapshot[];
 }
 
@@ -73,16 +75,16 @@ export async function readCopy(
   folder: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const { stdout } = await restic(repository, ['snapshots', '--json', id], signal);
+  const { stdout } = await restic(repository, ['snapshots', READING, '--json', id], signal);
   const [snapshot] = JSON.parse(stdout) as Snapshot[];
   if (snapshot === undefined) throw new CopyError(`there is no copy ${id}`);
-  await restic(repository, ['restore', snapshot.id, '--target', folder], signal);
+  await restic(repository, ['restore', READING, snapshot.id, '--target', folder], signal);
   return join(folder, snapshot.paths[0] ?? '');
 }
 
 /** Whether there are copies, or were. @throws CopyError when that cannot be told */
 export async function isRepository(repository: Repository, signal: AbortSignal): Promise<boolean> {
-  const result = await run(repository, ['cat', 'config'], signal, LOOK_MS);
+  const result = await run(repository, ['cat', READING, 'config'], signal, LOOK_MS);
   if (result.code === NO_REPOSITORY || /Is there a repository at/.test(result.stderr)) return false;
   checked(result, 'cat');
   return true;
