@@ -12,13 +12,17 @@ import { join, resolve } from 'node:path';
 import type { Test } from 'tap';
 import type { Pod } from '../../src/api/objects.ts';
 import { secrets } from '../../src/client/resources.ts';
+import { systemClock } from '../../src/host/clock.ts';
 import { exec } from '../../src/host/exec.ts';
+import { silentLog } from '../../src/host/log.ts';
+import { NodeLease } from '../../src/kubelet/node/node-lease.ts';
 import { type RealCluster, startRealCluster } from '../controller/real-cluster.ts';
 
 const AREAS = String.raw`\[sig-(api-machinery|auth|cli|instrumentation|architecture)\] .*\[Conformance\]`;
 /** What these look at is done by containers. */
 const NEED_BOARDS =
   'Aggregator|Guestbook|IssuerDiscovery|Kubectl (describe|expose|logs)|Update Demo|mount (an API token|projected)|attaching pod';
+const BOARDS = ['w1', 'w2'];
 /** Where simulated pods are: all of it leads to this machine. */
 const PODS = '10.244.0.0/16';
 
@@ -77,7 +81,13 @@ async function run(folder: string, focus: string): Promise<number> {
   const ends: (() => unknown)[] = [];
   const test = { teardown: (end: () => unknown) => ends.push(end) } as unknown as Test;
   const work = await mkdtemp(join(tmpdir(), 'bramble-conformance-'));
-  const cluster = await startRealCluster(test);
+  const cluster = await startRealCluster(test, { boards: BOARDS });
+  const stop = new AbortController();
+  ends.unshift(() => stop.abort());
+  // Each test ends by waiting until all Nodes are Ready, which silent ones do not stay.
+  const lease = { client: cluster.admin, clock: systemClock, log: silentLog, node: () => undefined };
+  for (const nodeName of BOARDS)
+    void new NodeLease({ ...lease, nodeName, durationSeconds: 120, renewMs: 4000 }).run(stop.signal);
   const webhooks = new Webhooks(cluster, join(folder, 'bin/agnhost'), work);
   cluster.boards.isReady = (pod) => {
     webhooks.start(pod).catch((error: unknown) => console.error('a webhook does not start', error));
