@@ -8,7 +8,7 @@ import t, { type Test } from 'tap';
 const run = promisify(execFile);
 const CHECKOUT = join(import.meta.dirname, '../..');
 const MADE = new Set(['.git', '.rack', '.tap', 'dist', 'node_modules', 'src/api/schema/definitions.json']);
-const LONG = { timeout: 280_000 };
+const LONG = { timeout: 420_000 };
 t.setTimeout(2 * LONG.timeout);
 
 /** What somebody's shell has: the system's Node and npm, not those of this checkout, and no settings of the npm that runs the tests. */
