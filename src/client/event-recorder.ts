@@ -22,12 +22,16 @@ export interface EventRecorderOptions {
   readonly component: string;
   /** On which node, if on one. */
   readonly host?: string;
+  /** Events on their way at once while many wait; 1 unless set. Those about one object keep their order. */
+  readonly writersMax?: number;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 /** Events waiting to be written; more are dropped. */
 const QUEUE_MAX = 1000;
+/** One more is written at once for so many that wait: a small burst leaves the API server to the part's real work. */
+const WAITING_PER_WRITER = 12;
 /** How often an Event is tried when no API server answers, and how long between. */
 const TRIES_MAX = 3;
 const RETRY_MS = 2000;
@@ -57,6 +61,8 @@ class QueuedRecorder implements EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #correlator = new EventCorrelator();
   readonly #queue: Occurrence[] = [];
+  /** By the name of the object that they are about. */
+  readonly #writing = new Map<string | undefined, Promise<void>>();
   #dropped = 0;
   #serial = 0;
   #wake: () => void = () => undefined;
@@ -79,14 +85,32 @@ class QueuedRecorder implements EventRecorder {
     const onAbort = (): void => this.#wake();
     signal.addEventListener('abort', onAbort, { once: true });
     while (!signal.aborted) {
-      const next = this.#queue.shift();
+      const next = this.#take();
       if (next === undefined) await new Promise<void>((resolve) => (this.#wake = resolve));
-      else await this.#write(next, TRIES_MAX, signal);
+      else this.#start(next, signal);
     }
+    await Promise.all(this.#writing.values());
     signal.removeEventListener('abort', onAbort);
     const farewell = AbortSignal.timeout(FAREWELL_MS);
     for (let next = this.#queue.shift(); next !== undefined && !farewell.aborted; next = this.#queue.shift())
       await this.#write(next, 1, farewell);
+  }
+
+  /** The oldest that may be written now. */
+  #take(): Occurrence | undefined {
+    const writers = Math.min(this.#options.writersMax ?? 1, this.#queue.length / WAITING_PER_WRITER);
+    if (this.#writing.size >= writers) return undefined;
+    const at = this.#queue.findIndex(({ about }) => !this.#writing.has(about.name));
+    return at < 0 ? undefined : this.#queue.splice(at, 1)[0];
+  }
+
+  #start(occurrence: Occurrence, signal: AbortSignal): void {
+    const { name } = occurrence.about;
+    const written = this.#write(occurrence, TRIES_MAX, signal).finally(() => {
+      this.#writing.delete(name);
+      this.#wake();
+    });
+    this.#writing.set(name, written);
   }
 
   async #write(occurrence: Occurrence, triesMax: number, signal: AbortSignal): Promise<void> {

@@ -21,7 +21,7 @@ import { DEFAULT_CONFIG, readSchedulerConfig } from './config.ts';
 import { deviceInformers, deviceView, followDevices } from './devices/device-view.ts';
 import { createSchedulerMetrics } from './metrics.ts';
 import { PodGroups } from './pod-groups.ts';
-import { Scheduler } from './scheduler.ts';
+import { Scheduler, WRITES_MAX } from './scheduler.ts';
 import { followCluster } from './scheduler-inputs.ts';
 import type { QueuedPod } from './scheduling-queue.ts';
 import { followVolumes, volumeInformers, volumeView } from './volume-view.ts';
@@ -62,7 +62,13 @@ export async function runScheduler(options: SchedulerOptions, signal: AbortSigna
     log,
     random,
   });
-  const recorder = createEventRecorder({ client, component: 'default-scheduler', clock, log });
+  const recorder = createEventRecorder({
+    client,
+    component: 'default-scheduler',
+    writersMax: 2 * WRITES_MAX,
+    clock,
+    log,
+  });
   const podGroups = new PodGroups({
     client,
     clock,

@@ -43,7 +43,7 @@ export interface SchedulerParts {
 }
 
 /** Bindings and status writes on their way at once. */
-const WRITES_MAX = 32;
+export const WRITES_MAX = 32;
 /** Cycles after which other work (watches, timers) gets its turn. */
 const CYCLES_PER_TURN = 8;
 /** Between two questions where a pod is. */

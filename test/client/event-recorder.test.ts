@@ -98,3 +98,21 @@ void t.test('EventCorrelator combines many similar messages into one Event', (t)
   t.match(correlator.plan(occurrence('m11')), { count: 2, first: { name: 'name' } });
   t.end();
 });
+
+void t.test('more writers keep up with a burst, and Events about one object still count up', async (t) => {
+  const { client, clock, stop } = arrange();
+  const create = client.create.bind(client);
+  client.create = async (...asked) => clock.sleepMs(10, stop.signal).then(async () => create(...asked));
+  const recorder = createEventRecorder({ client, component: 'scheduler', writersMax: 64, clock, log: silentLog });
+  const running = recorder.run(stop.signal);
+  for (let pod = 0; pod < 1500; pod += 1) {
+    for (let i = 0; i < 2; i += 1) recorder.record({ ...about, name: `p${pod}` }, 'Warning', 'FailedScheduling', 'x');
+    if (pod % 32 === 0) await clock.advance(10);
+  }
+  await clock.advance(20_000);
+  const { items } = await client.list(coreEvents);
+  t.equal(items.length, 1500);
+  t.same([...new Set(items.map(({ count }) => count))], [2]);
+  stop.abort();
+  await running;
+});
