@@ -56,7 +56,8 @@ export class CustomKinds implements Observer<CustomResourceDefinition> {
     }
     const state = { isTerminating };
     const webhook = this.#webhookOf(definition);
-    const source = { read: () => this.#read(name), state, webhook, fingerprint };
+    // Bound: an arrow function would share this call's variables with those below, and so keep the whole definition.
+    const source = { read: this.#read.bind(undefined, name), state, webhook, fingerprint };
     const kinds = definition.spec.versions
       .filter(({ served }) => served)
       .sort((a, b) => byVersionPreference(a.name, b.name))
