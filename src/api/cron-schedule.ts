@@ -1,3 +1,4 @@
+import { type ZoneOffset, zoneOffset } from './time-zone.ts';
 import { parseDurationMs } from './time.ts';
 
 /** When a CronJob runs, read as upstream reads it (robfig/cron ParseStandard): other cron dialects are not understood. */
@@ -116,19 +117,11 @@ interface Fields {
  */
 class Calendar implements CronSchedule {
   readonly #fields: Fields;
-  readonly #wall: Intl.DateTimeFormat;
+  readonly #offset: ZoneOffset;
 
   constructor(fields: Fields, timeZone: string) {
     this.#fields = fields;
-    this.#wall = new Intl.DateTimeFormat('en-US', {
-      timeZone,
-      hourCycle: 'h23',
-      month: 'numeric',
-      day: 'numeric',
-      weekday: 'short',
-      hour: 'numeric',
-      minute: 'numeric',
-    });
+    this.#offset = zoneOffset(timeZone);
   }
 
   next(afterMs: number): number | undefined {
@@ -148,15 +141,13 @@ class Calendar implements CronSchedule {
   }
 
   #read(atMs: number): { month: number; day: number; weekday: number; hour: number; minute: number } {
-    const parts = new Map(this.#wall.formatToParts(atMs).map(({ type, value }) => [type, value]));
-    const numberOf = (type: Intl.DateTimeFormatPartTypes): number => Number(parts.get(type));
-    const weekday = DAYS.indexOf((parts.get('weekday') ?? '').toLowerCase());
+    const wall = new Date(atMs + this.#offset(atMs));
     return {
-      month: numberOf('month'),
-      day: numberOf('day'),
-      weekday,
-      hour: numberOf('hour'),
-      minute: numberOf('minute'),
+      month: wall.getUTCMonth() + 1,
+      day: wall.getUTCDate(),
+      weekday: wall.getUTCDay(),
+      hour: wall.getUTCHours(),
+      minute: wall.getUTCMinutes(),
     };
   }
 

@@ -10,6 +10,7 @@ import type {
 } from './objects.ts';
 import { compareQuantity } from './quantity.ts';
 import { matchesLabels, selectorOf } from './selector.ts';
+import { textOrder } from './text-order.ts';
 
 /** What binder, scheduler and kubelet must see alike in claims and volumes (component-helpers storage/volume). */
 
@@ -60,7 +61,7 @@ export function defaultClassOf(classes: readonly StorageClass[]): StorageClass |
   const name = ({ metadata }: StorageClass): string => metadata?.name ?? '';
   return classes
     .filter(isDefaultClass)
-    .toSorted((a, b) => created(b).localeCompare(created(a)) || name(a).localeCompare(name(b)))[0];
+    .toSorted((a, b) => textOrder(created(b), created(a)) || textOrder(name(a), name(b)))[0];
 }
 
 /** Bytes that the claim asks for, as a quantity. */

@@ -100,8 +100,7 @@ async function isDue(files: BoardFiles, name: string): Promise<boolean> {
   // The first copy is of the first night.
   const times = await Promise.all([markOf(files), files.storeMember].map((path) => stat(path).catch(() => undefined)));
   const lastMs = times.find((found) => found !== undefined)?.mtimeMs ?? 0;
-  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
-  return (copySchedule('nightly', copiesOfStore(name), timeZone).next(lastMs) ?? Infinity) <= systemClock.nowMs();
+  return (copySchedule('nightly', copiesOfStore(name), 'Local').next(lastMs) ?? Infinity) <= systemClock.nowMs();
 }
 
 /** Writes what the store holds to a file, which it begins anew. */

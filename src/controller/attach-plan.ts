@@ -1,4 +1,5 @@
 import type { CSIDriver, PersistentVolume, VolumeAttachment } from '../api/objects.ts';
+import { textOrder } from '../api/text-order.ts';
 
 /** Changes to the volumes' attachments to one node (pkg/controller/volume/attachdetach). */
 export interface AttachPlan {
@@ -59,7 +60,7 @@ export function planAttachments(
       .filter(({ status }) => status?.attached === true)
       .flatMap((one) => volumeOf(nameOf(one)) ?? [])
       .map((volume) => ({ name: uniqueVolumeName(volume), devicePath: '' }))
-      .toSorted((a, b) => a.name.localeCompare(b.name)),
+      .toSorted((a, b) => textOrder(a.name, b.name)),
   };
 }
 

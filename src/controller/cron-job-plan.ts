@@ -1,6 +1,7 @@
 import { type CronSchedule, parseCronSchedule } from '../api/cron-schedule.ts';
 import { controllerRefOf, isDeleting } from '../api/object-facts.ts';
 import type { CronJob, Job, ObjectReference, OwnerReference } from '../api/objects.ts';
+import { zoneOffset } from '../api/time-zone.ts';
 import { rfc3339 } from '../api/time.ts';
 import { endOf } from './job-rules.ts';
 
@@ -151,13 +152,10 @@ export function jobOfRun(cronJob: CronJob, ownerRef: OwnerReference, dueMs: numb
 
 /** RFC 3339 as a clock in that zone shows it. */
 function localTime(timeMs: number, timeZone = 'UTC'): string {
-  const options = { timeZone, timeZoneName: 'longOffset' } as const;
-  const parts = new Intl.DateTimeFormat('en-US', options).formatToParts(timeMs);
-  const offset = /GMT([+-])(\d\d):(\d\d)/.exec(parts.find(({ type }) => type === 'timeZoneName')?.value ?? '');
-  const [, sign, hours, minutes] = offset ?? [];
-  if (Number(hours ?? 0) === 0 && Number(minutes ?? 0) === 0) return rfc3339(timeMs);
-  const shiftMs = (Number(hours) * 60 + Number(minutes)) * 60_000 * (sign === '-' ? -1 : 1);
-  return rfc3339(timeMs + shiftMs).replace('Z', `${sign}${hours}:${minutes}`);
+  const shiftMs = zoneOffset(timeZone)(timeMs);
+  if (shiftMs === 0) return rfc3339(timeMs);
+  const hoursAndMinutes = rfc3339(Math.abs(shiftMs)).slice(11, 16);
+  return rfc3339(timeMs + shiftMs).replace('Z', `${shiftMs < 0 ? '-' : '+'}${hoursAndMinutes}`);
 }
 
 /** Whether the Job is one of this CronJob's, not of a predecessor of its name. */

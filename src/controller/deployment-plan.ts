@@ -1,4 +1,5 @@
 import type { Deployment, ReplicaSet } from '../api/objects.ts';
+import { textOrder } from '../api/text-order.ts';
 import { desiredReplicasOf, maxReplicasOf, maxSurgeOf, maxUnavailableOf, revisionOf } from './deployment-revision.ts';
 
 /** A set and how many replicas it shall have from now on. */
@@ -26,9 +27,7 @@ function availableOf(set: ReplicaSet): number {
 }
 
 function byAge(sets: readonly ReplicaSet[]): readonly ReplicaSet[] {
-  return sets.toSorted((a, b) =>
-    (a.metadata?.creationTimestamp ?? '').localeCompare(b.metadata?.creationTimestamp ?? ''),
-  );
+  return sets.toSorted((a, b) => textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp));
 }
 
 /** How many replicas the new set may have now: up to the surge, never beyond what is wanted (NewRSNewReplicas). */
@@ -128,7 +127,7 @@ function planProportions(deployment: Deployment, active: readonly ReplicaSet[]):
   const ordered = active.toSorted(
     (a, b) =>
       replicasOf(b) - replicasOf(a) ||
-      (growing ? 1 : -1) * (b.metadata?.creationTimestamp ?? '').localeCompare(a.metadata?.creationTimestamp ?? ''),
+      (growing ? 1 : -1) * textOrder(b.metadata?.creationTimestamp, a.metadata?.creationTimestamp),
   );
   const scalings = ordered.map((set) => {
     const before = maxReplicasOf(set) ?? deployment.status?.replicas ?? allowed;

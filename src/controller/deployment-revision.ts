@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Deployment, PodTemplateSpec, ReplicaSet } from '../api/objects.ts';
+import { textOrder } from '../api/text-order.ts';
 import { templateHash } from './template-hash.ts';
 
 /** Which ReplicaSet is which of a Deployment's, and the revisions they carry (kubernetes pkg/controller/deployment/util). */
@@ -39,7 +40,7 @@ export function isSameTemplate(a: PodTemplateSpec | undefined, b: PodTemplateSpe
 export function findNewReplicaSet(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
   return sets
     .filter((set) => isSameTemplate(set.spec?.template, deployment.spec?.template))
-    .toSorted((a, b) => (a.metadata?.creationTimestamp ?? '').localeCompare(b.metadata?.creationTimestamp ?? ''))[0];
+    .toSorted((a, b) => textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp))[0];
 }
 
 /** 0 for a set that carries none. Upstream counts in 64 bits, and so may the set of another cluster that is adopted. */

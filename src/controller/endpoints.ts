@@ -10,6 +10,7 @@ import { OwnWrites } from './own-writes.ts';
 import { addressOf, endpointPorts, isEndpointPod, triggerTime } from './service-endpoints.ts';
 import { WritePace } from './write-pace.ts';
 import { isPodReady } from '../api/pod-facts.ts';
+import { textOrder } from '../api/text-order.ts';
 
 const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
@@ -150,7 +151,7 @@ function subsetsOf(service: Service, matching: readonly Pod[]): EndpointSubset[]
     (isReady ? group.ready : group.notReady).push(endpointAddress(service, pod, address));
     groups.set(key, group);
   }
-  const byIp = (a: EndpointAddress, b: EndpointAddress): number => (a.ip < b.ip ? -1 : a.ip > b.ip ? 1 : 0);
+  const byIp = (a: EndpointAddress, b: EndpointAddress): number => textOrder(a.ip, b.ip);
   return [...groups.entries()]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([, { ports, ready, notReady }]) => ({

@@ -7,6 +7,7 @@ import type { Runnable } from '../host/run-together.ts';
 import { readyStatus } from './node-health.ts';
 import { type ControllerContext, type CreateController } from './controller.ts';
 import { isPodTerminal } from '../api/pod-facts.ts';
+import { textOrder } from '../api/text-order.ts';
 import { SolePodRelease } from './sole-pod-release.ts';
 
 const PERIOD_MS = 20_000;
@@ -49,9 +50,7 @@ export const createPodGarbageCollector: CreateController = (context): Runnable =
       await each(pod, collectPod(pod, isHomeless, signal), signal);
     }
     const ended = all.filter((pod) => isPodTerminal(pod) && !isDeleting(pod));
-    const oldest = ended.toSorted((a, b) =>
-      (a.metadata?.creationTimestamp ?? '').localeCompare(b.metadata?.creationTimestamp ?? ''),
-    );
+    const oldest = ended.toSorted((a, b) => textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp));
     for (const pod of oldest.slice(0, Math.max(0, ended.length - TERMINATED_MAX)))
       await each(pod, forceDelete(context, pod, signal), signal);
   }

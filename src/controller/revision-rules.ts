@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ControllerRevision, KubeObject, OwnerReference, PodTemplateSpec } from '../api/objects.ts';
+import { textOrder } from '../api/text-order.ts';
 import { stableJson, templateHash } from './template-hash.ts';
 
 /** How templates of StatefulSets and DaemonSets are kept as ControllerRevisions (kubernetes pkg/controller/history). */
@@ -43,7 +44,7 @@ export function keepsTemplate(revision: ControllerRevision, template: PodTemplat
 export function byRevision(a: ControllerRevision, b: ControllerRevision): number {
   return (
     a.revision - b.revision ||
-    (a.metadata?.creationTimestamp ?? '').localeCompare(b.metadata?.creationTimestamp ?? '') ||
+    textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp) ||
     ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1)
   );
 }

@@ -105,10 +105,9 @@ async function isDue(volume: PersistentVolume, nowMs: number): Promise<boolean> 
   if ((Date.parse(annotationOf(volume, COPY_ASKED) ?? '') || 0) > lastMs) return true;
   const schedule = annotationOf(volume, COPY_SCHEDULE);
   if (schedule === undefined) return false;
-  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   const sinceMs = Math.max(lastMs, Date.parse(volume.metadata?.creationTimestamp ?? '') || 0);
   const copies = copiesOf(claimRef.namespace ?? '', claimRef.name ?? '');
-  return (copySchedule(schedule, copies, timeZone).next(sinceMs) ?? Infinity) <= nowMs;
+  return (copySchedule(schedule, copies, 'Local').next(sinceMs) ?? Infinity) <= nowMs;
 }
 
 /** @returns whether there is a copy now */

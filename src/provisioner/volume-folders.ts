@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { type DeletedVolume, VOLUME_DISK, VOLUME_RESTORED } from '../api/local-volume.ts';
 import type { PersistentVolume } from '../api/objects.ts';
 import { annotationOf } from '../api/persistent-volume.ts';
+import { textOrder } from '../api/text-order.ts';
 import { COPY_FROM } from '../api/volume-copies.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import { readDiskId } from './volume-disk.ts';
@@ -124,7 +125,7 @@ export async function deletedVolumes(root: string): Promise<readonly DeletedVolu
       return { folder, storage };
     }),
   );
-  return found.toSorted((a, b) => (b.folder.split('@')[1] ?? '').localeCompare(a.folder.split('@')[1] ?? ''));
+  return found.toSorted((a, b) => textOrder(b.folder.split('@')[1], a.folder.split('@')[1]));
 }
 
 async function putAway(path: string, nowMs: number, storage: string): Promise<void> {

@@ -3,6 +3,7 @@ import { errorText } from '../error-text.ts';
 import type { FieldError } from '../field-error.ts';
 import { invalid, notSupported, required } from '../field-error.ts';
 import type { CronJob } from '../objects.ts';
+import { zoneOffset } from '../time-zone.ts';
 import { validateJobSpec } from './job.ts';
 import { countsNotNegative } from './numbers.ts';
 
@@ -61,7 +62,7 @@ function validateTimeZone(zone: string): FieldError[] {
   if (zone.toLowerCase() === 'local')
     return [invalid(at, zone, 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones')];
   try {
-    new Intl.DateTimeFormat('en', { timeZone: zone }).format(0);
+    zoneOffset(zone);
     return [];
   } catch {
     return unknown;

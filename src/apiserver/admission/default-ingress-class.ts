@@ -1,5 +1,6 @@
 import { qualifiedResource } from '../../api/kinds/kind.ts';
 import type { Ingress, IngressClass } from '../../api/objects.ts';
+import { textOrder } from '../../api/text-order.ts';
 import type { AdmissionPlugin } from './admission.ts';
 
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
@@ -18,9 +19,7 @@ export const defaultIngressClass: AdmissionPlugin = {
     const madeAt = (one: IngressClass): string => one.metadata?.creationTimestamp ?? '';
     const [newest] = classes
       .filter((one) => one.metadata?.annotations?.[IS_DEFAULT] === 'true')
-      .toSorted(
-        (a, b) => madeAt(b).localeCompare(madeAt(a)) || (a.metadata?.name ?? '').localeCompare(b.metadata?.name ?? ''),
-      );
+      .toSorted((a, b) => textOrder(madeAt(b), madeAt(a)) || textOrder(a.metadata?.name, b.metadata?.name));
     if (newest?.metadata?.name !== undefined) spec.ingressClassName = newest.metadata.name;
   },
 };

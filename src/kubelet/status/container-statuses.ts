@@ -1,4 +1,5 @@
 import type { Container, ContainerState, ContainerStatus, Pod, ResourceRequirements } from '../../api/objects.ts';
+import { textOrder } from '../../api/text-order.ts';
 import { rfc3339 } from '../../api/time.ts';
 import type { RuntimeContainerStatus } from '../../host/cri/cri.ts';
 import { shouldStart } from '../container/container-restart.ts';
@@ -36,7 +37,7 @@ export function containerStatuses(facts: ContainerStatusFacts): ContainerStatus[
     return { ...status, lastState: fromRuntime(facts, container, former, undefined).state ?? {} };
   });
   const shown = statuses.map((status) => withFailure(facts, status));
-  return facts.areInit ? shown : shown.toSorted((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
+  return facts.areInit ? shown : shown.toSorted((a, b) => textOrder(a.name, b.name));
 }
 
 function fromRuntime(

@@ -1,3 +1,4 @@
+import { zoneOffset } from '../../time-zone.ts';
 import { constant, traversal } from '../cost.ts';
 import type { Row } from '../function.ts';
 import { Duration, Failure, Timestamp, type Value } from '../value.ts';
@@ -96,8 +97,7 @@ function inZone(ms: number, zone: string): Date | null {
     return new Date(ms + (offset[1] === '-' ? -minutes : minutes) * 60_000);
   }
   try {
-    const text = new Intl.DateTimeFormat('sv', { timeZone: zone, dateStyle: 'short', timeStyle: 'medium' }).format(ms);
-    return new Date(Date.parse(`${text.replace(' ', 'T')}Z`) + (((ms % 1000) + 1000) % 1000));
+    return new Date(ms + zoneOffset(zone)(ms));
   } catch {
     return null;
   }
