@@ -22,7 +22,7 @@ const EVENTS_MIN = 128;
 /** The text of the last EVENTS_MIN events, once they are old, is kept up to this length. */
 const OLD_TEXT_LENGTH_MAX = 256 * 1024;
 /** Watchers are served as soon as an event is in; one that lags behind this many encodes for itself. */
-const FRESH_EVENTS = 32;
+export const FRESH_EVENTS = 32;
 
 /** The last events of a kind. Positions count all events ever pushed, so that a watcher is only a number. */
 export class EventRing {

@@ -6,6 +6,7 @@ import type { Storage, StorageBatch, StorageEvent, StorageWatch } from '../stora
 import { EventRing, type CacheEvent } from './event-ring.ts';
 import { firstAtLeast, inStoreOrder } from './key-order.ts';
 import { PagedLists } from './paged-lists.ts';
+import { StreamWaker } from './stream-waker.ts';
 
 export interface WatchCacheOptions {
   readonly storage: Storage;
@@ -18,7 +19,7 @@ export interface WatchCacheOptions {
 /** Told after every batch; must not block. */
 export interface CacheListener {
   /** There is something new in the ring, or the revision has moved. */
-  onProgress(): void;
+  onProgress?(): void;
   /** The ring has begun anew: what was known is void. */
   onReset(): void;
 }
@@ -34,6 +35,7 @@ const PROGRESS_IDLE_MS = 45_000;
 /** All objects below a prefix as of `revision`, and the last events: one watch of the store, however many readers. */
 export class WatchCache {
   readonly paged = new PagedLists();
+  readonly streams = new StreamWaker();
   readonly #options: WatchCacheOptions;
   readonly #objects = new Map<string, CachedObject>();
   readonly #listeners = new Set<CacheListener>();
@@ -61,6 +63,11 @@ export class WatchCache {
 
   get ring(): EventRing {
     return this.#ring;
+  }
+
+  /** Known to have no object. */
+  get isEmpty(): boolean {
+    return this.#watch !== undefined && this.#objects.size === 0;
   }
 
   get size(): number {
@@ -209,7 +216,8 @@ export class WatchCache {
   #apply({ events, revision }: StorageBatch): void {
     for (const event of events) this.#applyEvent(event);
     this.#revision = Math.max(this.#revision, revision);
-    for (const listener of this.#listeners) listener.onProgress();
+    for (const listener of this.#listeners) listener.onProgress?.();
+    this.streams.tell(events);
     this.#wakeWaiting();
   }
 

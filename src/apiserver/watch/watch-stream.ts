@@ -50,6 +50,8 @@ export class WatchStream {
   #isFirst = true;
   #isReset = false;
   #wake: (() => void) | undefined;
+  /** For the next bookmark; it runs on while events come. */
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(options: WatchStreamOptions) {
     this.#options = options;
@@ -60,15 +62,18 @@ export class WatchStream {
   /** Settles when the stream is over; only an aborted write rejects. */
   async run(signal: AbortSignal): Promise<void> {
     const { cache } = this.#options;
-    const stop = cache.listen({ onProgress: () => this.#wake?.(), onReset: () => this.#onReset() });
-    const onAbort = (): void => this.#wake?.();
-    signal.addEventListener('abort', onAbort);
+    const stop = cache.listen({ onReset: () => this.#onReset() });
+    const wake = (): void => this.#wake?.();
+    const leave = cache.streams.add(wake);
+    signal.addEventListener('abort', wake);
     try {
       await this.#writeInitial(signal);
       await this.#follow(signal);
     } finally {
       stop();
-      signal.removeEventListener('abort', onAbort);
+      leave();
+      clearTimeout(this.#timer);
+      signal.removeEventListener('abort', wake);
     }
   }
 
@@ -181,16 +186,11 @@ export class WatchStream {
   }
 
   async #sleep(ms: number, signal: AbortSignal): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const wake = (): void => {
-        clearTimeout(timer);
-        this.#wake = undefined;
-        resolve();
-      };
-      const timer = setTimeout(wake, ms);
-      this.#wake = wake;
-      if (signal.aborted) wake();
-    });
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.#wake?.();
+    }, ms);
+    if (!signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
   }
 }
 

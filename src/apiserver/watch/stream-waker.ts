@@ -1,0 +1,45 @@
+import { FRESH_EVENTS } from './event-ring.ts';
+
+/** Fewer streams than this are woken for each change. */
+const MANY = 10;
+/** The rest after a round: some times what it takes to write to one client, for each of them. */
+const REST_MS_PER_STREAM = 0.25;
+const REST_MS_MAX = 20;
+/** What waits for the next round is still fresh in the ring then, and fits one write. */
+const EVENTS_MAX = FRESH_EVENTS / 2;
+const TEXT_LENGTH_MAX = 64 * 1024;
+
+/**
+ * Wakes the watch streams of one kind. A write to a client costs far more than another event in it: where many watch, a change
+ * after a quiet time goes out at once, and those that follow it closely go together.
+ */
+export class StreamWaker {
+  readonly #streams = new Set<() => void>();
+  #rest: NodeJS.Timeout | undefined;
+  #events = 0;
+  #textLength = 0;
+
+  /** Gives the function that takes the stream away. */
+  add(wake: () => void): () => void {
+    this.#streams.add(wake);
+    return () => this.#streams.delete(wake);
+  }
+
+  /** These events are in the ring now. */
+  tell(events: readonly { readonly text: string }[]): void {
+    this.#events += events.length;
+    for (const { text } of events) this.#textLength += text.length;
+    if (this.#rest === undefined || this.#events >= EVENTS_MAX || this.#textLength >= TEXT_LENGTH_MAX) this.#round();
+  }
+
+  #round(): void {
+    clearTimeout(this.#rest);
+    this.#rest = undefined;
+    if (this.#events === 0) return;
+    this.#events = 0;
+    this.#textLength = 0;
+    for (const wake of this.#streams) wake();
+    const { size } = this.#streams;
+    if (size >= MANY) this.#rest = setTimeout(() => this.#round(), Math.min(size * REST_MS_PER_STREAM, REST_MS_MAX));
+  }
+}
