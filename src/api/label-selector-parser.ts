@@ -30,6 +30,7 @@ export function parseLabelSelector(text: string): readonly Requirement[] {
 
 /** In one pass: anybody may ask with a selector. */
 function tokensOf(text: string): string[] {
+  if (text === '') return [];
   return [...text.matchAll(new RegExp(TOKEN, 'gy'))].map(([token]) => token).filter((token) => token.trim() !== '');
 }
 

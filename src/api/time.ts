@@ -1,6 +1,11 @@
+/** Each write asks for the present second several times. */
+let last = { second: NaN, text: '' };
+
 /** A moment as metav1.Time has it, in whole seconds: `2026-11-20T10:11:12Z`. */
 export function rfc3339(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 19)}Z`;
+  const second = Math.floor(ms / 1000);
+  if (second !== last.second) last = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
+  return last.text;
 }
 
 /** A moment as metav1.MicroTime has it, for Leases and Events: `2026-11-20T10:11:12.345000Z`. */

@@ -5,6 +5,7 @@ import { StatusError } from '../api/status.ts';
 import { type AnswerBody, byteLengthOf, bytesOf, CHUNK_BYTES, chunksOf, gzipped } from './answer-body.ts';
 import type { AuditRecord } from './audit/auditor.ts';
 import { ANONYMOUS, type UserInfo } from './authentication/authenticator.ts';
+import { readBody } from './read-body.ts';
 import { pathOf } from './request-form.ts';
 
 /** Bodies up to here are read; upstream's limit for resource requests. */
@@ -42,11 +43,8 @@ export class Exchange {
   readonly #warnings = new Set<string>();
   readonly #abort: AbortController;
 
-  /**
-   * @param stop ends whatever is still being done
-   * @param drain the server is about to end: streams have to go, requests under way may finish
-   */
-  constructor(request: HttpRequest, response: HttpResponse, stop: AbortSignal, drain: AbortSignal) {
+  /** @param drain the server is about to end: streams have to go, requests under way may finish */
+  constructor(request: HttpRequest, response: HttpResponse, drain: AbortSignal) {
     this.request = request;
     this.response = response;
     this.method = request.method ?? 'GET';
@@ -57,13 +55,7 @@ export class Exchange {
     this.drain = drain;
     this.#abort = new AbortController();
     this.signal = this.#abort.signal;
-    const onStop = (): void => this.abort(stop.reason);
-    if (stop.aborted) onStop();
-    stop.addEventListener('abort', onStop);
-    response.once('close', () => {
-      stop.removeEventListener('abort', onStop);
-      this.abort(CLIENT_GONE);
-    });
+    response.once('close', () => this.abort(CLIENT_GONE));
   }
 
   get headers(): IncomingHttpHeaders {
@@ -82,19 +74,10 @@ export class Exchange {
 
   /** The whole body. @throws StatusError RequestEntityTooLarge */
   async readBody(bytesMax = BODY_BYTES_MAX): Promise<Buffer> {
-    const tooLarge = (): StatusError =>
-      new StatusError('RequestEntityTooLarge', `Request entity too large: limit is ${bytesMax}`);
-    if (Number(this.headers['content-length'] ?? 0) > bytesMax) throw tooLarge();
-    const chunks: Buffer[] = [];
-    let length = 0;
-    // Leaving the loop may not end the connection: the client has to hear why.
-    const body = this.request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
-    for await (const chunk of body) {
-      length += chunk.length;
-      if (length > bytesMax) throw tooLarge();
-      chunks.push(chunk);
-    }
-    const whole = chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
+    const isTooLarge = Number(this.headers['content-length'] ?? 0) > bytesMax;
+    const whole = isTooLarge ? undefined : await readBody(this.request, bytesMax);
+    if (whole === undefined)
+      throw new StatusError('RequestEntityTooLarge', `Request entity too large: limit is ${bytesMax}`);
     if (this.bodies !== undefined) this.bodies.request = whole;
     return whole;
   }
@@ -124,6 +107,8 @@ export class Exchange {
       pipeline(chunksOf(sent), response as ServerResponse).catch(() => undefined);
       return;
     }
+    if (this.method !== 'HEAD' && 'stream' in response && !response.headersSent)
+      return endAtOnce(response, bytesOf(sent));
     if (this.method !== 'HEAD') (response as ServerResponse).write(bytesOf(sent));
     if (this.request.httpVersionMajor === 1 && !this.request.complete) await this.#discardRest();
     response.end();
@@ -175,4 +160,14 @@ export class Exchange {
     }
     return found;
   }
+}
+
+/** Past Node's compatibility API, which ends each answer with trailers: another turn, frame and packet. */
+function endAtOnce(response: Http2ServerResponse, body: Buffer): void {
+  const { stream } = response;
+  if (stream.destroyed || stream.closed) return;
+  const headers = response.getHeaders();
+  headers[':status'] = response.statusCode;
+  stream.respond(headers);
+  if (!stream.writableEnded) stream.end(body); // a status such as 304 has none
 }

@@ -104,9 +104,9 @@ export class RequestMetrics {
   observe(info: RequestInfo, answered: Answered): void {
     const { method, code, ms, isDryRun } = answered;
     const labels = labelsOf(info, method, this.#kinds);
-    const dryRun = { dry_run: isDryRun ? 'All' : '' };
-    this.#requests.inc({ ...labels, ...dryRun, code: String(code) });
-    if (info.verb !== 'watch') this.#durations.observe({ ...labels, ...dryRun }, ms / 1000);
+    labels['dry_run'] = isDryRun ? 'All' : '';
+    this.#requests.inc({ ...labels, code: String(code) });
+    if (info.verb !== 'watch') this.#durations.observe(labels, ms / 1000);
   }
 
   countLongRunning(info: RequestInfo, method: string, change: 1 | -1): void {

@@ -117,7 +117,7 @@ function selectedName(query: URLSearchParams): string {
 
 function unescape(part: string): string {
   try {
-    return decodeURIComponent(part);
+    return part.includes('%') ? decodeURIComponent(part) : part;
   } catch {
     return part;
   }

@@ -6,6 +6,8 @@ export interface ServerLimits {
   readonly checkMs: number;
   /** For a request with its body. */
   readonly requestTimeoutMs: number;
+  /** How often a quiet client is asked whether it is there, and how long it has for the answer. */
+  readonly pingMs: number;
   /** Most connections; beyond them, the one that has been idle for longest is closed. A TLS connection costs some 80 KB. */
   readonly connectionsMax: number;
   /** Bytes of answers that wait for their clients to read them. */
@@ -17,6 +19,7 @@ export const SERVER_LIMITS: ServerLimits = {
   headersTimeoutMs: 10_000,
   checkMs: 2000,
   requestTimeoutMs: 90_000,
+  pingMs: 30_000,
   connectionsMax: 1000,
   unsentBytesMax: 64 * 1024 * 1024,
 };

@@ -13,6 +13,7 @@ import type { Peer, Pipeline } from './pipeline.ts';
 import { wrongForm } from './request-form.ts';
 import { SERVER_LIMITS, type ServerLimits } from './server-limits.ts';
 import type { ServingTls } from './serving-tls.ts';
+import { dropWhenSilent } from './silent-client.ts';
 import { UnsentAnswers } from './unsent-answers.ts';
 
 export interface ServerOptions {
@@ -44,7 +45,8 @@ const SHUTDOWN_MS = 5000;
 
 interface TlsPeer {
   readonly certificate: X509Certificate | undefined;
-  readonly isAuthorized: boolean;
+  /** Until when the certificate is good; 0 when it never was. */
+  readonly verifiedUntilMs: number;
 }
 
 /** Serves HTTPS (HTTP/2, HTTP/1.1 and its upgrades) until `signal` is aborted; settles when every connection is closed. */
@@ -70,19 +72,20 @@ class ApiListener {
   readonly #socketOfSession = new WeakMap<object, TLSSocket>();
   #newestSocket: TLSSocket | undefined;
   readonly #refused = new WeakSet<Socket>();
-  /** Aborted when streams have to end, and when everything has. */
+  /** Aborted when streams have to end. */
   readonly #drain = new AbortController();
-  readonly #stop = new AbortController();
+  readonly #pingMs: number;
   #underWay = 0;
 
   constructor(options: ServerOptions) {
     this.#options = options;
     const limits = { ...SERVER_LIMITS, ...options.limits };
+    this.#pingMs = limits.pingMs;
     this.#connections = new Connections(limits.connectionsMax);
     this.#unsent = new UnsentAnswers(limits.unsentBytesMax);
     this.#server = createServer(options.tls, limits);
     this.#server.on('connection', (socket: Socket) => {
-      this.#sockets.add(socket);
+      this.#sockets.add(socket.setKeepAlive(true, 2 * limits.pingMs)); // HTTP/1.1 has no pings
       socket.once('close', () => this.#sockets.delete(socket));
     });
     this.#server.prependListener('secureConnection', (socket: TLSSocket) => this.#onConnection(socket));
@@ -118,8 +121,7 @@ class ApiListener {
     for (const session of this.#sessions) session.close();
     const untilMs = performance.now() + SHUTDOWN_MS;
     while (this.#underWay > 0 && performance.now() < untilMs) await new Promise((resolve) => setTimeout(resolve, 20));
-    // Nobody knows whether requests under way have been written: no client may try them again by itself.
-    this.#stop.abort(new StatusError('Timeout', 'Timeout: the server has ended before the request was done'));
+    // Requests under way end with their connections, unanswered: nobody knows whether they have been written.
     for (const session of this.#sessions) session.destroy();
     this.#connections.destroy();
     for (const socket of this.#sockets) socket.destroy();
@@ -129,13 +131,18 @@ class ApiListener {
   #onConnection(socket: TLSSocket): void {
     this.#newestSocket = socket;
     this.#connections.add(socket);
-    this.#peers.set(socket, { certificate: socket.getPeerX509Certificate(), isAuthorized: socket.authorized });
+    const certificate = socket.getPeerX509Certificate();
+    const verifiedUntilMs = socket.authorized && certificate !== undefined ? Date.parse(certificate.validTo) : 0;
+    this.#peers.set(socket, { certificate, verifiedUntilMs });
     socket.on('error', () => undefined); // as above
   }
 
   #onSession(session: ServerHttp2Session): void {
     this.#sessions.add(session);
-    if (this.#newestSocket !== undefined) this.#socketOfSession.set(session, this.#newestSocket);
+    if (this.#newestSocket !== undefined) {
+      this.#socketOfSession.set(session, this.#newestSocket);
+      dropWhenSilent(session, this.#newestSocket, this.#pingMs);
+    }
     session.once('close', () => this.#sessions.delete(session));
     session.on('error', () => session.destroy());
     session.setTimeout(SESSION_IDLE_MS, () => session.close());
@@ -158,8 +165,8 @@ class ApiListener {
     const socket = this.#socketOf(request);
     if (this.#isRefused(request, response, socket)) return;
     const done = this.#connections.use(socket);
+    const exchange = new Exchange(request, response, this.#drain.signal);
     this.#underWay += 1;
-    const exchange = new Exchange(request, response, this.#stop.signal, this.#drain.signal);
     const transport =
       upgrade === undefined
         ? undefined
@@ -226,10 +233,9 @@ function createServer(tls: ServingTls, limits: ServerLimits): Http2SecureServer 
 }
 
 function peerOf(peer: TlsPeer | undefined, socket: Socket): Peer {
-  const certificate = peer?.certificate;
   // A connection may outlive its certificate.
-  const isCurrent = certificate !== undefined && Date.parse(certificate.validTo) > Date.now();
-  return { certificate, isVerified: peer?.isAuthorized === true && isCurrent, address: socket.remoteAddress ?? '' };
+  const isVerified = (peer?.verifiedUntilMs ?? 0) > Date.now();
+  return { certificate: peer?.certificate, isVerified, address: socket.remoteAddress ?? '' };
 }
 
 async function listen(server: Http2SecureServer, { bindAddress, port }: ServerOptions): Promise<void> {

@@ -60,7 +60,7 @@ export async function runPartServer(
   const health = new Health(content.checks);
   const server = makeHttpsServer(tls.current, CONNECTIONS_MAX);
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-    const exchange = new Exchange(request, response, signal, signal);
+    const exchange = new Exchange(request, response, signal);
     answer(exchange, request, { gate, health, metrics: content.metrics }).catch((error: unknown) =>
       sendError(exchange, error, log),
     );

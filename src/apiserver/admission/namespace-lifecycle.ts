@@ -29,7 +29,7 @@ export const namespaceLifecycle: AdmissionPlugin = {
 /** From the cache, and from the store before a namespace counts as missing: it may be newer than the cache. */
 async function findNamespace(registry: RegistryAccess, name: string): Promise<Namespace> {
   try {
-    const found = await registry.get<Namespace>('namespaces', '', name, { freshness: 'cache' });
+    const found = await registry.get<Namespace>('namespaces', '', name, { freshness: 'cache', isShared: true });
     if (found.status?.phase !== 'Terminating') return found;
   } catch (error) {
     if (!isReason(error, 'NotFound')) throw error;

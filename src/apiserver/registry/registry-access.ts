@@ -6,6 +6,8 @@ type Freshness = 'cache' | 'latest';
 export interface ReadOptions {
   /** Default `latest`. */
   readonly freshness?: Freshness;
+  /** The caller of get() changes nothing, and asks often: the object is parsed once for all such callers. */
+  readonly isShared?: boolean;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
 }

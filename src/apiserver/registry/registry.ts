@@ -42,6 +42,7 @@ export class Registry implements RegistryCore, RegistryAccess {
   readonly turns = new Turns();
   /** A kind that changes is a new value, so its old view goes with the last request that holds it. */
   readonly #views = new WeakMap<ServedKind, KindView>();
+  readonly #shared = new WeakMap<CachedObject, KubeObject>();
   #isWarm = false;
   readonly #stop = new AbortController();
 
@@ -77,7 +78,9 @@ export class Registry implements RegistryCore, RegistryAccess {
     const view = this.#viewOf(resource);
     const revision = options.freshness === 'cache' ? 0 : undefined;
     const object = await readObject(this, view, { namespace, name }, revision, this.#stop.signal);
-    return objectOf(view, object) as T;
+    if (options.isShared !== true) return objectOf(view, object) as T;
+    if (!this.#shared.has(object)) this.#shared.set(object, objectOf(view, object));
+    return this.#shared.get(object) as T;
   }
 
   async list<T extends KubeObject>(
@@ -86,6 +89,8 @@ export class Registry implements RegistryCore, RegistryAccess {
     options: ReadOptions = {},
   ): Promise<readonly T[]> {
     const view = this.#viewOf(resource);
+    // Admission asks with each write for quotas and ranges, of which most clusters have none.
+    if (options.freshness === 'cache' && this.caches.of(view.prefix).isEmpty) return [];
     const query = new URLSearchParams();
     if (options.freshness === 'cache') query.set('resourceVersion', '0');
     if (options.labelSelector !== undefined) query.set('labelSelector', options.labelSelector);

@@ -9,11 +9,10 @@ export const EMPTY_PUT = { prevKv: false, ignoreValue: false, ignoreLease: false
 /** One operation of a transaction. */
 export function operation(one: Partial<RequestOp>): RequestOp {
   return {
-    requestRange: undefined,
-    requestPut: undefined,
-    requestDeleteRange: undefined,
-    requestTxn: undefined,
-    ...one,
+    requestRange: one.requestRange,
+    requestPut: one.requestPut,
+    requestDeleteRange: one.requestDeleteRange,
+    requestTxn: one.requestTxn,
   };
 }
 

@@ -34,7 +34,7 @@ function look(seconds: number, uid: string, containers: Readonly<Record<string, 
 async function serve(t: Test, metrics: ResourceMetrics): Promise<(path: string) => Promise<[number, unknown]>> {
   const server = createServer((request, response) => {
     const { signal } = new AbortController();
-    const exchange = new Exchange(request, response, signal, signal);
+    const exchange = new Exchange(request, response, signal);
     const info = requestInfo(exchange.method, exchange.path, exchange.query);
     metrics.handle(exchange, info).catch((error: unknown) => {
       response.writeHead(error instanceof StatusError ? error.code : 500).end(JSON.stringify(error));
