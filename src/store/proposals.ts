@@ -7,7 +7,7 @@ export type Send = () => boolean;
 interface Waiting {
   readonly bytes: number;
   readonly deadlineMs: number;
-  readonly send: Send;
+  send: Send | undefined;
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: Error) => void;
   /** When it was last handed to Raft; -Infinity: never taken. */
@@ -96,14 +96,15 @@ export class Proposals {
     this.#bytes = 0;
   }
 
-  #forget(id: number, { bytes }: Waiting): void {
+  #forget(id: number, waiting: Waiting): void {
     this.#waiting.delete(id);
-    this.#bytes -= bytes;
+    this.#bytes -= waiting.bytes;
+    waiting.send = undefined; // the map's discarded tables would keep its bytes until the next full collection
   }
 
   #send(id: number, waiting: Waiting, nowMs: number): void {
     try {
-      waiting.sentMs = waiting.send() ? nowMs : -Infinity;
+      waiting.sentMs = waiting.send?.() === true ? nowMs : -Infinity;
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       this.#forget(id, waiting);

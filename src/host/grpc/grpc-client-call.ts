@@ -23,8 +23,9 @@ export interface CallListener {
 /** One call on the client: a request stream, frames back, and a status in the trailers. */
 export class GrpcClientCall {
   readonly stream: ClientHttp2Stream;
-  readonly #options: CallOptions;
-  readonly #listener: CallListener;
+  /** Let go of at the end: Node's streams outlive the young generation, and so would all that they hold. */
+  #signal: AbortSignal | undefined;
+  #listener: CallListener | undefined;
   readonly #reader: FrameReader;
   #timer: NodeJS.Timeout | undefined;
   #onAbort: (() => void) | undefined;
@@ -40,7 +41,7 @@ export class GrpcClientCall {
     listener: CallListener,
     messageBytesMax: number,
   ) {
-    this.#options = options;
+    this.#signal = options.signal;
     this.#listener = listener;
     this.#reader = new FrameReader(messageBytesMax);
     this.stream = openStream(session, requestHeaders(path, options));
@@ -82,7 +83,7 @@ export class GrpcClientCall {
     stream.on('data', (chunk: Buffer) => {
       if (this.#isEnded) return;
       try {
-        this.#reader.push(chunk, (bytes) => this.#listener.onMessage(bytes));
+        this.#reader.push(chunk, (bytes) => this.#listener?.onMessage(bytes));
       } catch (error) {
         this.cancel(error);
       }
@@ -122,8 +123,9 @@ export class GrpcClientCall {
     if (this.#isEnded) return;
     this.#isEnded = true;
     clearTimeout(this.#timer);
-    if (this.#onAbort !== undefined) this.#options.signal?.removeEventListener('abort', this.#onAbort);
-    this.#listener.onEnd(error);
+    if (this.#onAbort !== undefined) this.#signal?.removeEventListener('abort', this.#onAbort);
+    this.#listener?.onEnd(error);
+    this.#listener = this.#signal = this.#onAbort = this.#timer = undefined;
   }
 }
 

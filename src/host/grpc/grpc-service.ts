@@ -133,5 +133,6 @@ function readOne(call: GrpcServerCall, messageBytesMax: number, onRequest: (byte
     } catch (error) {
       call.fail(error);
     }
+    request = undefined; // Node's streams outlive the young generation, and so would all that they hold
   });
 }
