@@ -4,11 +4,10 @@ import { nodes, pods, serviceAccounts } from '../src/client/resources.ts';
 import { readyNode } from '../test/controller/fake-boards.ts';
 import { each } from './api-load.ts';
 
-/** What a scheduler has to do: nodes, pods that are on them already, and pods that wait for one. */
+/** A cluster in use: nodes, and pods that fill each of them but for a few cores. */
 export interface Load {
   readonly nodes: number;
   readonly podsPerNode: number;
-  readonly shape: Shape;
 }
 
 const byHost = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'bench' } } };
@@ -33,42 +32,41 @@ export const ALL_SHAPES = Object.keys(SHAPES) as readonly Shape[];
 
 const ZONES = 4;
 const NODE_CPU = 64;
+const SPARE_CPU = 4;
 
-/** How many pods wait for a node: one in three nodes' worth where each must push another one out. */
-export function arrivals({ nodes: count, podsPerNode, shape }: Load): number {
-  return Math.ceil((count * podsPerNode) / (shape === 'preemption' ? 3 : 1));
-}
-
-/** Makes objects before the scheduler starts: for preemption, less important pods that fill the nodes. */
+/** Makes the nodes and the pods that are on them. */
 export async function arrange(client: ApiClient, load: Load): Promise<void> {
   const metadata = { namespace: 'default', name: 'default' };
   await client.create(serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
   await each(load.nodes, async (i) => addNode(client, i));
-  if (load.shape !== 'preemption') return;
   const path = '/apis/scheduling.k8s.io/v1/priorityclasses';
   await client.request('POST', path, { metadata: { name: 'important' }, value: 1000 });
-  await each(load.nodes * load.podsPerNode, async (i) => {
-    const spec = { nodeName: `n${i % load.nodes}`, terminationGracePeriodSeconds: 0 };
-    await client.create(pods, podOf(`low${i}`, 'low', NODE_CPU / load.podsPerNode, spec));
-  });
+  await each(load.nodes * load.podsPerNode, async (i) => settle(client, load, `${i}`));
 }
 
-/** Creates the pods that the scheduler is measured by. */
-export async function arrive(client: ApiClient, load: Load): Promise<void> {
-  const cpu = load.shape === 'preemption' ? NODE_CPU / load.podsPerNode : 0.1;
-  await each(arrivals(load), async (i) => {
-    await client.create(pods, podOf(`p${i}`, 'bench', cpu, SHAPES[load.shape]));
-  });
+/** Makes a pod on its node. @param name a number */
+export async function settle(client: ApiClient, load: Load, name: string): Promise<void> {
+  const spec = { nodeName: `n${Number(name) % load.nodes}` };
+  await client.create(pods, podOf(name, 'old', (NODE_CPU - SPARE_CPU) / load.podsPerNode, spec));
 }
 
-/** A pod of one container. @param cpu in cores */
-function podOf(name: string, app: string, cpu: number, spec: Partial<PodSpec>): Pod {
+/** Makes pods that wait for a node; gives their names. Those that preempt fit nowhere, and are fewer. */
+export async function arrive(client: ApiClient, shape: Shape): Promise<readonly string[]> {
+  const [count, cpu] = shape === 'preemption' ? [500, SPARE_CPU + 1] : [3000, 0.1];
+  const names = Array.from({ length: count }, (_, i) => `p${i}`);
+  await each(count, async (i) => client.create(pods, podOf(`p${i}`, 'new', cpu, SHAPES[shape])));
+  return names;
+}
+
+/** A pod of one container, which every rule of the shapes counts. @param cpu in cores */
+function podOf(name: string, is: 'old' | 'new', cpu: number, spec: Partial<PodSpec>): Pod {
   const requests = { cpu: `${Math.floor(cpu * 1000)}m`, memory: '64Mi' };
+  const containers = [{ name: 'main', image: 'busybox:1', resources: { requests } }];
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { namespace: 'default', name, labels: { app } },
-    spec: { containers: [{ name: 'main', image: 'busybox:1', resources: { requests } }], ...spec },
+    metadata: { namespace: 'default', name, labels: { app: 'bench', is } },
+    spec: { containers, terminationGracePeriodSeconds: 0, ...spec },
   };
 }
 

@@ -1,21 +1,25 @@
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiClient } from '../src/client/api-client.ts';
 import { coreEvents, pods } from '../src/client/resources.ts';
 import { startApiServer, startScheduler, startStore, type Maker } from '../test/cli/twin-cluster.ts';
 import { until } from '../test/controller/real-cluster.ts';
-import { openReleasedCluster } from './build.ts';
+import { each } from './api-load.ts';
+import { MAKERS, openReleasedCluster } from './build.ts';
 import { cpuSeconds, residentMib } from './cpu-seconds.ts';
-import { ALL_SHAPES, arrange, arrivals, arrive, type Load, type Shape } from './scheduler-load.ts';
+import { ALL_SHAPES, arrange, arrive, settle, type Shape } from './scheduler-load.ts';
 
 /**
- * Our scheduler as a process before our API server, and kube-scheduler at the same where BRAMBLE_TWIN_DIR names the folder of
- * it: `node bench/scheduler-twin.ts [nodes=100] [pods per node=30] [shapes]`. All pods wait when the scheduler starts, or the
- * clock would measure who makes them. From that start until the last has its node: pods per CPU second of the scheduler, and
- * per second of the clock; then its memory, and the Events that it has written, of which both drop some in a burst.
+ * Our scheduler as a process before our API server, and in turn kube-scheduler where BRAMBLE_TWIN_DIR names the folder of it:
+ * `node bench/scheduler-twin.ts [nodes=100] [pods per node=30] [shapes]`. The nodes have their pods already, and more wait when
+ * the scheduler starts, or the clock would measure who makes them. Pods per second count from its first write until the last has
+ * its node, or for a minute. Processor time counts until its Events are written, too.
  */
 const [nodeCount = '100', podsPerNode = '30', shapes = ALL_SHAPES.join(',')] = process.argv.slice(2);
-const WITHIN_MS = 1_800_000;
+const load = { nodes: Number(nodeCount), podsPerNode: Number(podsPerNode) };
+const WITHIN_MS = 600_000;
+const RUN_MS = 60_000;
 /** kube-scheduler without the limits on its own requests. */
 const UPSTREAM_FLAGS = ['--kube-api-qps=5000', '--kube-api-burst=5000', '--leader-elect=false'];
 
@@ -26,60 +30,90 @@ const WITHOUT_LEASE = {
   leaderElection: { leaderElect: false },
 };
 
-interface Result {
-  readonly podsPerCpuSecond: number;
-  readonly podsPerSecond: number;
-  readonly megabytes: number;
-  readonly events: number;
-}
+/** Figures by their units. */
+type Result = Readonly<Record<string, number>>;
 
-for (const shape of shapes.split(',') as Shape[]) {
-  const load = { nodes: Number(nodeCount), podsPerNode: Number(podsPerNode), shape };
-  const ours = await measure('bramble', load);
-  const theirs = process.env['BRAMBLE_TWIN_DIR'] === undefined ? undefined : await measure('upstream', load);
-  const beside = (name: keyof Result): string => {
-    const ratio = theirs === undefined ? '' : ` (${(ours[name] / theirs[name]).toFixed(2)} ×)`;
-    return `${Math.round(ours[name])}${ratio}`;
-  };
-  console.log(
-    `${load.nodes} nodes, ${arrivals(load)} pods, ${shape}: ${beside('podsPerCpuSecond')} pods per CPU second,`,
-    `${beside('podsPerSecond')} per second, ${beside('megabytes')} MiB, ${beside('events')} Events`,
-  );
-}
+/** What a scheduler has done to pods. */
+class Deeds {
+  readonly placed = new Set<string>();
+  readonly preempted: string[] = [];
+  hasBegun = false;
 
-async function measure(maker: Maker, load: Load): Promise<Result> {
-  const cluster = await openReleasedCluster();
-  try {
-    const port = await startApiServer(cluster, 'bramble', await startStore(cluster, 'bramble'));
-    const client = await cluster.client(port);
-    const isReady = async (): Promise<boolean> => client.request('GET', '/readyz').then(Boolean, () => false);
-    await until(isReady, WITHIN_MS);
-    await arrange(client, load);
-    const config = cluster.file('scheduler.yaml');
-    writeFileSync(config, JSON.stringify(WITHOUT_LEASE));
-    await arrive(client, load);
-    const count = arrivals(load);
-    const flags = maker === 'bramble' ? [`--config=${config}`] : UPSTREAM_FLAGS;
-    const { pid = 0 } = await startScheduler(cluster, maker, port, flags);
-    const startMs = performance.now();
-    await untilAllPlaced(client, count);
-    return {
-      podsPerCpuSecond: count / cpuSeconds(pid),
-      podsPerSecond: (count * 1000) / (performance.now() - startMs),
-      megabytes: residentMib(pid),
-      events: 1 + ((await client.list(coreEvents, { limit: 1 })).metadata.remainingItemCount ?? 0),
-    };
-  } finally {
-    await cluster.close();
+  async follow(from: ApiClient, resourceVersion: string, signal: AbortSignal): Promise<void> {
+    for await (const event of from.watch(pods, { resourceVersion, signal })) {
+      if (event.type !== 'MODIFIED' && event.type !== 'DELETED') continue;
+      const { name = '', labels } = event.object.metadata ?? {};
+      this.hasBegun = true;
+      if (event.type === 'DELETED') this.preempted.push(name);
+      else if (labels?.['is'] === 'new' && event.object.spec?.nodeName !== undefined) this.placed.add(name);
+    }
   }
 }
 
-/** Asks the more seldom the more pods there are, since each question costs the API server a look at all. */
-async function untilAllPlaced(client: ApiClient, count: number): Promise<void> {
-  const unbound = { namespace: 'default', fieldSelector: 'spec.nodeName=', limit: 1 };
-  const isDone = async (): Promise<boolean> => {
-    await sleep(count / 50);
-    return (await client.list(pods, unbound)).items.length === 0;
+const cluster = await openReleasedCluster();
+const port = await startApiServer(cluster, 'bramble', await startStore(cluster, 'bramble'));
+const client = await cluster.client(port);
+try {
+  await until(async () => client.request('GET', '/readyz').then(Boolean, () => false), WITHIN_MS);
+  await arrange(client, load);
+  writeFileSync(cluster.file('scheduler.yaml'), JSON.stringify(WITHOUT_LEASE));
+  for (const shape of shapes.split(',') as Shape[]) {
+    const results: Result[] = [];
+    for (const maker of MAKERS) results.push(await round(maker, shape));
+    const [ours = {}, theirs] = results;
+    const figures = Object.entries(ours).map(([unit, value]) => {
+      const ratio = theirs === undefined ? '' : ` (${(value / (theirs[unit] ?? 0)).toFixed(2)} ×)`;
+      return `${Number(value.toPrecision(3))} ${unit}${ratio}`;
+    });
+    console.log(`${load.nodes} nodes, ${shape}: ${figures.join(', ')}`);
+  }
+} finally {
+  await cluster.close();
+}
+
+/** Leaves the pods of the cluster as it found them. */
+async function round(maker: Maker, shape: Shape): Promise<Result> {
+  const names = await arrive(client, shape);
+  const [deeds, stop] = [new Deeds(), new AbortController()];
+  const { resourceVersion = '' } = (await client.list(pods, { limit: 1 })).metadata;
+  const following = deeds.follow(client, resourceVersion, stop.signal);
+  const result = await measure(maker, deeds, names.length);
+  await sleep(1000); // its last deletes
+  stop.abort();
+  await following;
+  await each(names.length, async (i) => client.delete(pods, { namespace: 'default', name: names[i] ?? '' }));
+  await each(deeds.preempted.length, async (i) => settle(client, load, deeds.preempted[i] ?? ''));
+  return result;
+}
+
+async function measure(maker: Maker, deeds: Deeds, count: number): Promise<Result> {
+  const eventsBefore = await countEvents();
+  const flags = maker === 'bramble' ? [`--config=${cluster.file('scheduler.yaml')}`] : UPSTREAM_FLAGS;
+  const scheduler = await startScheduler(cluster, maker, port, flags);
+  const { pid = 0 } = scheduler;
+  const startMs = performance.now();
+  await until(async () => deeds.hasBegun, WITHIN_MS);
+  const [firstMs, cpuBefore] = [performance.now(), cpuSeconds(pid)];
+  await until(async () => deeds.placed.size === count || performance.now() - firstMs > RUN_MS, WITHIN_MS);
+  const perSecond = (deeds.placed.size * 1000) / (performance.now() - firstMs);
+  let events = await countEvents();
+  for (let before = -1; deeds.placed.size === count && events > before; events = await countEvents()) {
+    before = events;
+    await sleep(500);
+  }
+  const result = {
+    'pods per second': perSecond,
+    'per CPU second': deeds.placed.size / (cpuSeconds(pid) - cpuBefore),
+    'Events per pod': (events - eventsBefore) / deeds.placed.size,
+    's to start': (firstMs - startMs) / 1000,
+    MiB: residentMib(pid),
   };
-  await until(async () => isDone().catch(() => false), WITHIN_MS);
+  scheduler.kill('SIGKILL');
+  await once(scheduler, 'exit');
+  return result;
+}
+
+async function countEvents(): Promise<number> {
+  const { items, metadata } = await client.list(coreEvents, { limit: 1 });
+  return items.length + (metadata.remainingItemCount ?? 0);
 }
