@@ -62,9 +62,12 @@ export class WatchCursor {
     const { changes, revision } = this.#store;
     if (this.#next > revision) return false;
     if (this.isCompacted) return true;
-    const start = changes.positionOf(this.#next);
-    for (let position = start; position - start < SKIP_MAX; position += 1) {
-      const version = changes.at(position);
+    const { position, keys } = changes.tail(this.#next);
+    const { key, end = key } = this.spec.range;
+    const isBeside = keys !== undefined && (keys[1] < key || (typeof end === 'string' && keys[0] > end));
+    const start = isBeside ? changes.length : position;
+    for (let at = start; at - start < SKIP_MAX; at += 1) {
+      const version = changes.at(at);
       if (version === undefined) {
         this.#next = revision + 1;
         return false;
