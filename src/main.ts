@@ -2,13 +2,23 @@ import { setFlagsFromString } from 'node:v8';
 import { restartWithSettings } from './cli/own-settings.ts';
 import { PARTS } from './cli/parts.ts';
 
+const TWINS = ['store', 'apiserver', 'scheduler', 'controller-manager'];
+/**
+ * V8's first compiler keeps machine code of all that ever ran a few times, some MB a part; what runs often goes to the next one
+ * anyway. Our young generations are too small to share among threads.
+ */
+const PART_FLAGS = ['--no-sparkplug', '--no-parallel-scavenge'];
+
 /** A part by its name alone is run at once: what reads a whole command line would stay in its memory. */
 async function main(): Promise<void> {
   const [name, ...rest] = process.argv.slice(2);
   const part = rest.length === 0 ? PARTS.find((one) => one.name === name) : undefined;
+  if (part !== undefined || TWINS.includes(name ?? '')) for (const flag of PART_FLAGS) setFlagsFromString(flag);
   if (part !== undefined) return part.run();
+  // Without a limit from outside, V8 lets a heap grow to four times what lives in it.
+  if (name === 'scheduler') setFlagsFromString('--heap-growing-percent=30');
   if (name === 'proxy') leaveOutCompilers();
-  if (['store', 'apiserver', 'scheduler', 'controller-manager'].includes(name ?? '')) restartWithSettings();
+  if (TWINS.includes(name ?? '')) restartWithSettings();
   const { runCommandLine } = await import('./cli/command-line.ts');
   return runCommandLine();
 }

@@ -3,8 +3,11 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Log } from '../host/log.ts';
 
-/** Looked this often, and that soon after the start, when all code has been loaded. */
-const LOOK_MS = 30_000;
+const LOOK_MS = 5000;
+/** There must have been little to do for so many looks: work that goes on after a collection is slower for a while. */
+const QUIET_LOOKS = 3;
+/** At least between two pauses, and before the first, by when all code has been loaded. */
+const APART_MS = 30_000;
 /** Growth since the last time that is worth a pause. */
 const GROWTH_BYTES = 4 * 1024 * 1024;
 /**
@@ -33,21 +36,23 @@ export interface HeapBounds {
  */
 export function trimMemory(log: Log, bounds?: HeapBounds): void {
   let least = 0;
-  let before = performance.eventLoopUtilization();
+  let lastMs = 0;
+  const before = Array.from({ length: QUIET_LOOKS }, () => performance.eventLoopUtilization());
   setInterval(() => {
     const resident = process.memoryUsage.rss();
     const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, before);
-    before = now;
+    const { utilization } = performance.eventLoopUtilization(now, before.shift());
+    before.push(now);
     least = Math.min(least === 0 ? 0 : resident, least);
+    if (performance.now() - lastMs < APART_MS) return;
     const { heapUsed } = process.memoryUsage();
     if (!isTrimDue(resident, least, utilization) || heapUsed > (bounds?.bytesMax ?? Infinity)) return;
-    const startMs = performance.now();
+    lastMs = performance.now();
     const flavor = heapUsed > (bounds?.thoroughBytesMax ?? Infinity) ? 'regular' : 'last-resort';
     collector()({ type: 'major', execution: 'sync', flavor });
     least = process.memoryUsage.rss();
     const mb = (bytes: number): number => Math.round(bytes / 1024 / 1024);
-    log.debug('memory given back', { fromMb: mb(resident), toMb: mb(least), tookMs: performance.now() - startMs });
+    log.debug('memory given back', { fromMb: mb(resident), toMb: mb(least), tookMs: performance.now() - lastMs });
   }, LOOK_MS).unref();
 }
 

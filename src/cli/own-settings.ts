@@ -1,5 +1,5 @@
 /** What our units set of glibc's allocator, and why, stands in ../../systemd/bramble-store.service. */
-const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '131072', MALLOC_TRIM_THRESHOLD_: '131072' };
+const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '16384', MALLOC_TRIM_THRESHOLD_: '131072' };
 const NODE_FLAGS = '--max-semi-space-size=4';
 
 /**
