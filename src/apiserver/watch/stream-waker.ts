@@ -3,8 +3,8 @@ import { FRESH_EVENTS } from './event-ring.ts';
 /** Fewer streams than this are woken for each change. */
 const MANY = 10;
 /** The rest after a round: some times what it takes to write to one client, for each of them. */
-const REST_MS_PER_STREAM = 0.25;
-const REST_MS_MAX = 20;
+const REST_MS_PER_STREAM = 0.6;
+const REST_MS_MAX = 30;
 /** What waits for the next round is still fresh in the ring then, and fits one write. */
 const EVENTS_MAX = FRESH_EVENTS / 2;
 const TEXT_LENGTH_MAX = 64 * 1024;

@@ -21,9 +21,9 @@ void t.test('many hear of a first change at once, and of the next ones together'
   const tell = arrange(50);
   t.equal(tell(1), 1);
   t.equal(tell(5), 1);
-  await sleep(30);
+  await sleep(50);
   t.equal(tell(0), 2);
-  await sleep(30);
+  await sleep(50);
   t.equal(tell(1), 3, 'at once again after a quiet time');
 });
 
