@@ -28,10 +28,10 @@ export interface EventRecorderOptions {
   readonly log: Log;
 }
 
-/** Events waiting to be written; more are dropped. */
+/** Events waiting to be written, unless it takes more to start all writers; further ones are dropped. */
 const QUEUE_MAX = 1000;
 /** One more is written at once for so many that wait: a small burst leaves the API server to the part's real work. */
-const WAITING_PER_WRITER = 12;
+const WAITING_PER_WRITER = 150;
 /** How often an Event is tried when no API server answers, and how long between. */
 const TRIES_MAX = 3;
 const RETRY_MS = 2000;
@@ -72,7 +72,7 @@ class QueuedRecorder implements EventRecorder {
   }
 
   record(about: ObjectReference, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    if (this.#queue.length >= QUEUE_MAX) {
+    if (this.#queue.length >= Math.max(QUEUE_MAX, (this.#options.writersMax ?? 1) * WAITING_PER_WRITER)) {
       this.#dropped += 1;
       return;
     }

@@ -109,7 +109,7 @@ void t.test('more writers keep up with a burst, and Events about one object stil
     for (let i = 0; i < 2; i += 1) recorder.record({ ...about, name: `p${pod}` }, 'Warning', 'FailedScheduling', 'x');
     if (pod % 32 === 0) await clock.advance(10);
   }
-  await clock.advance(20_000);
+  await clock.advance(6000);
   const { items } = await client.list(coreEvents);
   t.equal(items.length, 1500);
   t.same([...new Set(items.map(({ count }) => count))], [2]);
