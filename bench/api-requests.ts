@@ -6,13 +6,17 @@ import { processOn, processWith, residentMib } from './cpu-seconds.ts';
 
 /**
  * Requests per CPU second of store and API server together, beside etcd (of the PATH) and kube-apiserver where
- * BRAMBLE_TWIN_DIR names the folder of it: `node bench/api-requests.ts [pods=1000] [definitions=1,50,200]`. Both run at once
- * and are asked in turns, in two rounds after one that warms them; two minutes for each number of CustomResourceDefinitions.
+ * BRAMBLE_TWIN_DIR names the folder of it: `node bench/api-requests.ts [pods=1000] [definitions=1,50,200] [seconds=20]`. Both
+ * run at once and are asked in turns, in two rounds after one that warms them; two minutes for each number of
+ * CustomResourceDefinitions. Before that, ours gets so many seconds of each small request, in which V8 compiles what Go has
+ * compiled beforehand; with 0 the figures are those of a server that has just started.
  */
 const pods = Number(process.argv[2] ?? 1000);
 const counts = (process.argv[3] ?? '1,50,200').split(',').map(Number);
-const RUN_MS = 2000;
-const WARM_MS = 4000;
+const compileMs = Number(process.argv[4] ?? 20) * 1000;
+const COMPILED = ['create', 'apply', 'patch', 'get'];
+const RUN_MS = 3000;
+const WARM_MS = 2000;
 const ROUNDS = 2;
 const PAGE = 500;
 /** Less than the hundred streams that a connection may have. */
@@ -45,7 +49,6 @@ const CASES: Readonly<Record<string, Case>> = {
   [`page of ${PAGE}`]: async (load, runMs) =>
     load.perCpuSecond(() => ({ method: 'GET', path: `${PODS_PATH}?limit=${PAGE}` }), runMs),
   [`event told to ${WATCHES} watches`]: fanOut,
-  // Last: what it makes would make the lists longer.
   create: async (load, runMs) =>
     load.perCpuSecond(() => {
       const name = `c${(serial += 1)}`;
@@ -53,20 +56,23 @@ const CASES: Readonly<Record<string, Case>> = {
     }, runMs),
 };
 
-for (const count of counts) {
-  const clusters: TwinCluster[] = [];
-  try {
-    const loads: ApiLoad[] = [];
-    for (const maker of MAKERS) {
-      const cluster = await openReleasedCluster();
-      clusters.push(cluster);
-      loads.push(await start(cluster, maker, count));
-    }
+const clusters: TwinCluster[] = [];
+try {
+  const loads: ApiLoad[] = [];
+  for (const maker of MAKERS) {
+    const cluster = await openReleasedCluster();
+    clusters.push(cluster);
+    const load = await start(cluster, maker);
+    loads.push(load);
+    if (maker === 'bramble') for (const what of COMPILED) await CASES[what]?.(load, compileMs);
+  }
+  for (const count of counts) {
+    for (const load of loads) await installKinds(load, count);
     for (const [what, measure] of Object.entries(CASES))
       console.log(`${count} definitions, ${what}: ${await inTurns(loads, measure)}`);
-  } finally {
-    for (const cluster of clusters) await cluster.close();
   }
+} finally {
+  for (const cluster of clusters) await cluster.close();
 }
 
 async function inTurns(loads: readonly ApiLoad[], measure: Case): Promise<string> {
@@ -85,11 +91,10 @@ async function inTurns(loads: readonly ApiLoad[], measure: Case): Promise<string
   return `${Math.round(own)} per CPU second${beside}; API server ${memory} MiB`;
 }
 
-async function start(cluster: TwinCluster, maker: Maker, definitions: number): Promise<ApiLoad> {
+async function start(cluster: TwinCluster, maker: Maker): Promise<ApiLoad> {
   const store = await startStore(cluster, maker);
   const port = await startApiServer(cluster, maker, store);
   const load = await ApiLoad.open(cluster, port, () => [processOn(port), processWith(`--listen-client-urls=${store}`)]);
-  await installKinds(load, definitions);
   await makeServiceAccount(load);
   await load.ask({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'other' } } });
   await each(pods, async (i) => load.ask({ method: 'POST', path: PODS_PATH, body: webPod(`p${i}`) }));

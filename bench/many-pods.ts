@@ -11,7 +11,7 @@ import { processOn, processWith, residentMib } from './cpu-seconds.ts';
  */
 const [pods = 20_000] = process.argv.slice(2).map(Number);
 /** Until caches and logs have come to rest. */
-const QUIET_MS = 20_000;
+const QUIET_MS = 30_000;
 
 interface Result {
   readonly apiServerMib: number;

@@ -52,7 +52,7 @@ export async function settle(client: ApiClient, load: Load, name: string): Promi
 
 /** Makes pods that wait for a node; gives their names. Those that preempt fit nowhere, and are fewer. */
 export async function arrive(client: ApiClient, shape: Shape): Promise<readonly string[]> {
-  const [count, cpu] = shape === 'preemption' ? [500, SPARE_CPU + 1] : [3000, 0.1];
+  const [count, cpu] = shape === 'preemption' ? [100, SPARE_CPU + 1] : [3000, 0.1];
   const names = Array.from({ length: count }, (_, i) => `p${i}`);
   await each(count, async (i) => client.create(pods, podOf(`p${i}`, 'new', cpu, SHAPES[shape])));
   return names;

@@ -62,9 +62,11 @@ try {
     for (const maker of MAKERS) results.push(await round(maker, shape));
     const [ours = {}, theirs] = results;
     const figures = Object.entries(ours).map(([unit, value]) => {
-      const ratio = theirs === undefined ? '' : ` (${(value / (theirs[unit] ?? 0)).toFixed(2)} ×)`;
+      const times = value / (theirs?.[unit] ?? NaN);
+      const ratio = times > 0 && Number.isFinite(times) ? ` (${times.toFixed(2)} ×)` : '';
       return `${Number(value.toPrecision(3))} ${unit}${ratio}`;
     });
+    if (theirs?.['pods per second'] === 0) figures.push("upstream's placed none");
     console.log(`${load.nodes} nodes, ${shape}: ${figures.join(', ')}`);
   }
 } finally {
