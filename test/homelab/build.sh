@@ -8,7 +8,9 @@ shift
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$dir/bin" "$dir/kinds" "$dir/modules"
 openapi=k8s.io/kube-openapi@v0.0.0-20260317180543-43fb72c5454a
-export CGO_ENABLED=0 GOFLAGS=-mod=mod GOWORK=off
+export CGO_ENABLED=0 GOFLAGS=-mod=mod GOWORK=off GOGC=400
+# The programs have little to do, and optimising them takes most of the build's time.
+quickly='all=-N -l -dwarf=false'
 
 grep -v '^#' "$here/programs.txt" | while read -r name version package kinds; do
   [ -e "$dir/bin/$name" ] && continue
@@ -32,7 +34,7 @@ grep -v '^#' "$here/programs.txt" | while read -r name version package kinds; do
   fi
   [ "$*" != --kinds ] || continue
   [ "$package" = . ] && package=$module || package=$module/$package
-  if (cd "$folder" && nice go build -trimpath -ldflags '-s -w' -o "$dir/bin/$name" "$package" 2>"$folder/$name.log"); then
+  if (cd "$folder" && nice go build -trimpath -gcflags "$quickly" -ldflags '-s -w' -o "$dir/bin/$name" "$package" 2>"$folder/$name.log"); then
     echo "built $name"
   else
     echo "cannot build $name: $(tail -n 1 "$folder/$name.log")"
