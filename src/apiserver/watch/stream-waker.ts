@@ -1,3 +1,4 @@
+import type { StorageEvent } from '../storage/storage.ts';
 import { FRESH_EVENTS } from './event-ring.ts';
 
 /** Fewer streams than this are woken for each change. */
@@ -26,10 +27,13 @@ export class StreamWaker {
   }
 
   /** These events are in the ring now. */
-  tell(events: readonly { readonly text: string }[]): void {
+  tell(events: readonly Pick<StorageEvent, 'type' | 'text'>[]): void {
     this.#events += events.length;
     for (const { text } of events) this.#textLength += text.length;
-    if (this.#rest === undefined || this.#events >= EVENTS_MAX || this.#textLength >= TEXT_LENGTH_MAX) this.#round();
+    const isFull = this.#events >= EVENTS_MAX || this.#textLength >= TEXT_LENGTH_MAX;
+    // The kind may go right after its last object, and its watches cannot be taken up again.
+    const hasDeletion = events.some(({ type }) => type === 'delete');
+    if (this.#rest === undefined || isFull || hasDeletion) this.#round();
   }
 
   #round(): void {

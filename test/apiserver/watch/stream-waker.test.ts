@@ -6,8 +6,8 @@ function arrange(streams: number) {
   const waker = new StreamWaker();
   let woken = 0;
   for (let i = 0; i < streams; i += 1) waker.add(() => (woken += 1));
-  const tell = (times: number, text = '{}') => {
-    for (let i = 0; i < times; i += 1) waker.tell([{ text }]);
+  const tell = (times: number, text = '{}', type: 'put' | 'delete' = 'put') => {
+    for (let i = 0; i < times; i += 1) waker.tell([{ type, text }]);
     return woken / streams;
   };
   return tell;
@@ -30,4 +30,8 @@ void t.test('many hear of a first change at once, and of the next ones together'
 void t.test('many or large events do not wait', async (t) => {
   t.equal(arrange(50)(33), 3);
   t.equal(arrange(50)(4, 'x'.repeat(100_000)), 4);
+});
+
+void t.test('a deletion does not wait', async (t) => {
+  t.equal(arrange(50)(3, '', 'delete'), 3);
 });
