@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 
 /**
  * All bytes of a request's body; undefined when there are more than `bytesMax`. The rest is then left unread and the
- * connection open: the client has to hear why. By events, since an iterator costs a tenth of a small request.
+ * connection open: the client has to hear why.
  * @throws Error when the client goes before the end
  */
 export async function readBody(
