@@ -45,9 +45,12 @@ export class AdaptiveTimeouts {
     this.#flush.observe(ms);
   }
 
-  /** Notes how long a message and its answer took. */
+  /**
+   * Notes how long after the last heartbeat an answer came. Later than the next was due, it is this member that stood still.
+   * That must not count: it has lost the lead by it, and measures no more, so it would hold up the next election.
+   */
   answered(ms: number): void {
-    this.#roundTrip.observe(ms);
+    if (ms <= HEARTBEAT_TICKS * TICK_MS) this.#roundTrip.observe(ms);
   }
 
   /**

@@ -150,3 +150,15 @@ void t.test('RaftLoop hands leadership on when its disk finishes nothing', async
   await turn();
   t.ok(isAsked());
 });
+
+void t.test('RaftLoop does not take its own standstill for a slow network', async (t) => {
+  const { loop, sent, turn, answer, tickAfter } = await lead(t);
+  const usual = loop.timeouts.electionTicks;
+  while (!sent.some(({ type }) => type === 'MsgHeartbeat')) {
+    tickAfter(50);
+    await turn();
+  }
+  tickAfter(1000);
+  await answer('MsgHeartbeatResp');
+  t.equal(loop.timeouts.electionTicks, usual);
+});
