@@ -6,7 +6,7 @@ import { isPodActive, isPodTerminal } from '../api/pod-facts.ts';
 import type { Informer } from '../client/informer.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { runTogether } from '../host/run-together.ts';
-import { orAborted } from '../host/until-aborted.ts';
+import { unlessAborted } from '../host/until-aborted.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { findContainer, findSandbox } from './kubelet-view.ts';
 import type { KubeletDeps } from './kubelet-deps.ts';
@@ -272,7 +272,7 @@ export class Kubelet implements KubeletView {
   /** Once all pods are known: before, those that run would look like orphans. */
   async #housekeep(signal: AbortSignal): Promise<void> {
     const known = Promise.all([this.#options.pods.synced(signal), this.#staticPodsRead.promise]);
-    await orAborted(known, signal).catch(() => undefined);
+    await unlessAborted(known, signal).catch(() => undefined);
     if (!signal.aborted) await this.#housekeeping.run(signal);
   }
 }

@@ -3,7 +3,7 @@ import { isReason, StatusError } from '../api/status.ts';
 import type { ApiClient, ObjectKey, Resource } from '../client/api-client.ts';
 import { configMaps, secrets } from '../client/resources.ts';
 import type { Clock } from '../host/clock.ts';
-import { orAborted } from '../host/until-aborted.ts';
+import { unlessAborted } from '../host/until-aborted.ts';
 import { podNamespace, podUid } from './pod-identity.ts';
 
 /** Position in the order of all arrivals of pods and beginnings of reads. */
@@ -87,10 +87,10 @@ export class ObjectCache {
     const found = this.#entries.get(path);
     const isFresh = found !== undefined && found.order > latest && this.#clock.monotonicMs() - found.atMs < FRESH_MS;
     const entry = isFresh ? found : this.#begin(resource, key, path, found);
-    const { object, order } = await orAborted(entry.answer as Promise<Answer<T>>, signal);
+    const { object, order } = await unlessAborted(entry.answer as Promise<Answer<T>>, signal);
     if (order >= first) return object;
     // The read failed or took too long, and what is left is older than the pod: the pod waits for its own.
-    return (await orAborted(this.#read(resource, key, now, undefined), signal)).object;
+    return (await unlessAborted(this.#read(resource, key, now, undefined), signal)).object;
   }
 
   #begin<T extends ConfigMap | Secret>(

@@ -3,7 +3,7 @@ import type { Container, Pod, Secret } from '../../api/objects.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Images, RuntimeImage } from '../../host/cri/cri.ts';
 import type { SandboxConfig } from '../../host/cri/cri-config.ts';
-import { orAborted } from '../../host/until-aborted.ts';
+import { unlessAborted } from '../../host/until-aborted.ts';
 import { goMilliseconds } from '../go-duration.ts';
 import { GoBackoff } from '../go-backoff.ts';
 import { defaultPullPolicy, withDefaultTag } from '../../api/image-name.ts';
@@ -109,7 +109,7 @@ export class ImagePuller {
     const { promise, resolve } = Promise.withResolvers<undefined>();
     this.#lastPull = promise;
     try {
-      await orAborted(turn, signal);
+      await unlessAborted(turn, signal);
       const beganMs = clock.monotonicMs();
       const ref = await this.#pullWithCredentials(request, signal);
       const endMs = clock.monotonicMs();

@@ -6,7 +6,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { leases } from '../../client/resources.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Log } from '../../host/log.ts';
-import { orAborted } from '../../host/until-aborted.ts';
+import { unlessAborted } from '../../host/until-aborted.ts';
 
 interface NodeLeaseOptions {
   readonly client: ApiClient;
@@ -69,7 +69,7 @@ export class NodeLease {
     this.#waiting.add(resolve);
     this.#isAsked = true;
     this.#wake();
-    await orAborted(promise, signal).finally(() => this.#waiting.delete(resolve));
+    await unlessAborted(promise, signal).finally(() => this.#waiting.delete(resolve));
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../host/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
 import type { Log } from '../../host/log.ts';
-import { orAborted } from '../../host/until-aborted.ts';
+import { unlessAborted } from '../../host/until-aborted.ts';
 import { runtimeProblems } from './node-object.ts';
 
 interface RuntimeHealthOptions {
@@ -33,7 +33,7 @@ export class RuntimeHealth {
 
   /** Settles when the runtime has been asked once: before, nothing is known of it. */
   async asked(signal: AbortSignal): Promise<void> {
-    await orAborted(this.#asked.promise, signal);
+    await unlessAborted(this.#asked.promise, signal);
   }
 
   /** Why pods with a network of their own cannot start; undefined when they can. */

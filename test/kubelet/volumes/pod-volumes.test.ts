@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { exec } from '../../../src/host/exec.ts';
 import { mountsBelow } from '../../../src/host/mount.ts';
-import { orAborted } from '../../../src/host/until-aborted.ts';
+import { unlessAborted } from '../../../src/host/until-aborted.ts';
 import { createPodVolumes } from '../../../src/kubelet/volumes/pod-volumes.ts';
 import type { PodVolumes } from '../../../src/kubelet/volumes/volume-plugin.ts';
 import { openVolumeWorld, podWith } from './volume-world.ts';
@@ -213,7 +213,7 @@ void t.test('a pod that ends while its volumes are refreshed leaves no secret be
   let isSlow = false;
   const getSecret: VolumeWorld['host']['getSecret'] = async (pod, name, signal) => {
     asked.resolve(undefined);
-    if (isSlow) await orAborted(answer.promise, signal);
+    if (isSlow) await unlessAborted(answer.promise, signal);
     return world.host.getSecret(pod, name, signal);
   };
   const volumes = createPodVolumes({ ...world.host, getSecret });
