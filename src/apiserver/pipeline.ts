@@ -102,6 +102,7 @@ export class Pipeline {
     const leave = isLong ? undefined : await this.#takeTurn(exchange, info);
     const onDrain = (): void => exchange.abort(exchange.drain.reason);
     if (isLong) {
+      if (exchange.drain.aborted) onDrain();
       exchange.drain.addEventListener('abort', onDrain);
       this.#options.metrics.countLongRunning(info, exchange.method, 1);
     }
@@ -111,8 +112,10 @@ export class Pipeline {
       await this.#route(exchange, info, upgrade);
     } finally {
       clearTimeout(timer);
-      exchange.drain.removeEventListener('abort', onDrain);
-      if (isLong) this.#options.metrics.countLongRunning(info, exchange.method, -1);
+      if (isLong) {
+        exchange.drain.removeEventListener('abort', onDrain);
+        this.#options.metrics.countLongRunning(info, exchange.method, -1);
+      }
       leave?.();
     }
   }

@@ -34,10 +34,8 @@ const PART = /(?:(?!%2f)[^/])+/gi;
 
 /** Reads a request's path. Never fails: any other path makes a non-resource request. */
 export function requestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
-  const parts = path
-    .split(SLASH)
-    .filter((part) => part !== '')
-    .map(unescape);
+  const pieces = path.split(SLASH);
+  const parts = pieces.filter((part) => part !== '').map(unescape);
   const other: RequestInfo = {
     isResourceRequest: false,
     verb: method.toLowerCase(),
@@ -56,7 +54,8 @@ export function requestInfo(method: string, path: string, query: URLSearchParams
   const { namespace, segments } = namespaceOf(rest);
   const [resource = '', name = '', subresource = '', ...restParts] = segments;
   if (resource === '') return { ...other, group, version };
-  const restPath = restAfter(path, parts.length - restParts.length);
+  const hasRest = restParts.length > 0 || pieces.at(-1) === '';
+  const restPath = hasRest ? restAfter(path, parts.length - restParts.length) : '';
   const verb = isDeprecatedWatch ? 'watch' : (VERBS[method] ?? method.toLowerCase());
   const found = { ...other, isResourceRequest: true, verb, group, version, resource, subresource, namespace, restPath };
   if (name !== '') return { ...found, name };

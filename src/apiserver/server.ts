@@ -7,6 +7,8 @@ import type { TLSSocket } from 'node:tls';
 import { ServerResponse } from '../host/http.ts';
 import type { Log } from '../host/log.ts';
 import { StatusError } from '../api/status.ts';
+import { endOfTurn } from '../host/end-of-turn.ts';
+import { untilAborted } from '../host/until-aborted.ts';
 import { Connections } from './connections.ts';
 import { Exchange, type HttpRequest, type HttpResponse } from './exchange.ts';
 import type { Peer, Pipeline } from './pipeline.ts';
@@ -108,7 +110,7 @@ class ApiListener {
       const port = typeof address === 'object' && address !== null ? address.port : this.#options.port;
       log.info('serving', { address: bindAddress, port });
       onListening?.(port);
-      await aborted(signal);
+      await untilAborted(signal);
     } finally {
       stopReloading();
       await this.#close();
@@ -171,7 +173,9 @@ class ApiListener {
       upgrade === undefined
         ? undefined
         : ({ type: 'upgrade', request: request as IncomingMessage, ...upgrade } as const);
-    await this.#options.pipeline.handle(exchange, peerOf(this.#peers.get(socket), socket), transport);
+    const peer = peerOf(this.#peers.get(socket), socket);
+    await endOfTurn();
+    await this.#options.pipeline.handle(exchange, peer, transport);
     this.#unsent.add(response);
     if (upgrade !== undefined && !response.headersSent) upgrade.socket.destroySoon();
     this.#underWay -= 1;
@@ -246,9 +250,4 @@ async function listen(server: Http2SecureServer, { bindAddress, port }: ServerOp
       resolve();
     });
   });
-}
-
-async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }

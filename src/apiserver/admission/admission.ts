@@ -57,14 +57,16 @@ export interface AdmissionPlugin {
 
 /** The plugins in upstream's order; one that throws ends the request. */
 export class AdmissionChain {
-  readonly #plugins: readonly AdmissionPlugin[];
+  readonly #mutating: readonly AdmissionPlugin[];
+  readonly #validating: readonly AdmissionPlugin[];
 
   constructor(plugins: readonly AdmissionPlugin[]) {
-    this.#plugins = plugins;
+    this.#mutating = plugins.filter((plugin) => plugin.mutate !== undefined);
+    this.#validating = plugins.filter((plugin) => plugin.validate !== undefined);
   }
 
   async mutate(attributes: AdmissionAttributes, signal: AbortSignal): Promise<void> {
-    const plugins = this.#interested(attributes);
+    const plugins = interested(this.#mutating, attributes);
     let isRepeated = false;
     const memory = new Map<object, unknown>();
     const repeat = (): void => {
@@ -76,10 +78,11 @@ export class AdmissionChain {
   }
 
   async validate(attributes: AdmissionAttributes, signal: AbortSignal): Promise<void> {
-    for (const plugin of this.#interested(attributes)) await plugin.validate?.(attributes, signal);
+    for (const plugin of interested(this.#validating, attributes)) await plugin.validate?.(attributes, signal);
   }
+}
 
-  #interested({ operation, kind, subresource }: AdmissionAttributes): readonly AdmissionPlugin[] {
-    return this.#plugins.filter((plugin) => plugin.handles(operation, kind, subresource));
-  }
+function interested(plugins: readonly AdmissionPlugin[], attributes: AdmissionAttributes): readonly AdmissionPlugin[] {
+  const { operation, kind, subresource } = attributes;
+  return plugins.filter((plugin) => plugin.handles(operation, kind, subresource));
 }

@@ -27,6 +27,7 @@ export async function impersonate(
 }
 
 function readWanted(rawHeaders: readonly string[]): UserInfo | null {
+  if (!rawHeaders.some((text) => /^impersonate-/i.test(text))) return null;
   const wanted = readIdentity(rawHeaders, 'impersonate-');
   const { name, uid, groups, extra } = wanted;
   if (name !== '') return wanted;

@@ -1,5 +1,6 @@
 import { errorText } from '../../api/error-text.ts';
 import { StatusError } from '../../api/status.ts';
+import { endOfTurn } from '../../host/end-of-turn.ts';
 import { EVENT_TYPE, type KeyValue } from '../../store/etcd-api/key-value.ts';
 import type { RequestOp } from '../../store/etcd-api/kv.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
@@ -118,6 +119,7 @@ export class EtcdStorage implements Storage {
       failure: [operation({ requestRange: rangeOf(key) })],
     };
     const { succeeded, header, responses } = await this.#client.txn(request, { signal }).catch(storageError('write'));
+    await endOfTurn();
     if (succeeded) return { ok: true, revision: header.revision };
     const found = responses[0]?.responseRange?.kvs[0];
     return { ok: false, current: found === undefined ? null : await this.#item(found, signal) };

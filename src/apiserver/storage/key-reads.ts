@@ -1,3 +1,4 @@
+import { endOfTurn } from '../../host/end-of-turn.ts';
 import { unlessAborted } from '../../host/until-aborted.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import type { KeyValue } from '../../store/etcd-api/key-value.ts';
@@ -42,7 +43,7 @@ export class KeyReads {
   }
 
   async #readSoon(keys: readonly string[]): Promise<readonly KeyRead[]> {
-    await new Promise((resolve) => setImmediate(resolve));
+    await endOfTurn();
     if (this.#open?.keys === keys) this.#open = undefined;
     if (keys.length === 1) return [await this.#readOne(keys[0] ?? '', {})];
     const success = keys.map((key) => operation({ requestRange: rangeOf(Buffer.from(key)) }));
