@@ -17,6 +17,7 @@ async function main(): Promise<void> {
   if (part !== undefined) return part.run();
   // Without a limit from outside, V8 lets a heap grow to four times what lives in it.
   if (name === 'scheduler') setFlagsFromString('--heap-growing-percent=30');
+  if (name === 'apiserver') setFlagsFromString('--heap-growing-percent=100');
   if (name === 'proxy') leaveOutCompilers();
   if (TWINS.includes(name ?? '')) restartWithSettings();
   const { runCommandLine } = await import('./cli/command-line.ts');
