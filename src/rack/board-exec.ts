@@ -47,7 +47,10 @@ export async function sshToBoard(paths: RackPaths, board: Board, argv: readonly 
 async function enter(paths: RackPaths, board: string, argv: readonly string[]): Promise<string[]> {
   const init = await boardInit(paths, board);
   if (init === null) throw new RackError(`the plug of ${board} is out`);
-  return ['nsenter', '--target', String(init), '--all', 'env', '-i', ...ENVIRONMENT, ...argv];
+  // A shell waits in nsenter's place. That stops for good when a board that shuts down stops its child for a moment, and the board
+  // cannot end before somebody has waited for the child.
+  const waiter = ['sh', '-c', '"$@"; exit', 'sh'];
+  return ['nsenter', '--target', String(init), '--all', '--no-fork', ...waiter, 'env', '-i', ...ENVIRONMENT, ...argv];
 }
 
 async function runInherited([program = '', ...rest]: readonly string[]): Promise<number> {

@@ -108,6 +108,11 @@ void t.test('pull ends all of a board at once; plug boots it cold, with what was
   t.equal(await isActive('lasting'), 'inactive');
 });
 
+void t.test('a command that the board stops for a moment, as its shutdown does, runs to its end', async (t) => {
+  const script = '(sleep 1; kill -CONT $$) & kill -STOP $$; echo on; exit 3';
+  t.same(await rack.tryExec(worker, ['sh', '-c', script]), { code: 3, stdout: 'on\n', stderr: '' });
+});
+
 void t.test('a board that restarts itself comes back without a hand', async (t) => {
   const bootId = (): Promise<string> => rack.exec(worker, ['cat', '/proc/sys/kernel/random/boot_id']);
   const before = await bootId();
