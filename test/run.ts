@@ -1,5 +1,5 @@
 /**
- * `npm test`: the checks, every test file, and a rack that is made for the rack tests and taken down again. Says at
+ * `npm test`: every test file, the checks, and a rack that is made for the rack tests and taken down again. Says at
  * the end how many passed, failed and were skipped, and why those were skipped.
  *
  *   node test/run.ts            all
@@ -24,7 +24,7 @@ interface Counts {
   readonly skipped: string[];
 }
 
-/** Folders whose tests start servers, containers or networks; the others go beside the rack. */
+/** Folders whose tests start servers, containers or networks; the others go beside a rack that is being made. */
 const PEERS = /\/(sim|store|contract|kubelet|proxy|network|apiserver)\//;
 /** One test's own limit; tap's is 30 s, too short on a loaded board. */
 const ENV = {
@@ -47,7 +47,11 @@ const onRack = (name: string, ...files: readonly string[]): Stage => ({
   argv: ['node', '--test', '--test-concurrency=1', ...files.map((file) => `test/rack/${file}.test.ts`)],
   isTests: true,
 });
-const ifRack = (...line: readonly Stage[]): readonly Stage[] => (wantsRack ? line : []);
+/** A rack, and what waits most of its time on it. */
+const rackUp: readonly Stage[] = [
+  { name: 'a rack of five boards', argv: ['node', 'src/main.ts', 'up'] },
+  onRack('boards that die', 'dead-boards'),
+];
 const rackStages: readonly Stage[] = [
   onRack(
     'tests on the rack',
@@ -77,14 +81,13 @@ const groups: readonly (readonly (readonly Stage[])[])[] = [
   [[{ name: 'clients and servers of other makers', argv: ['node', 'test/debian-programs.ts'] }]],
   [[{ name: 'parts with real peers', argv: tests(heavy), isTests: true }]],
   [
-    [{ name: 'checks', argv: ['npm', 'run', '--silent', 'check'] }],
-    ifRack({ name: 'a rack of five boards', argv: ['node', 'src/main.ts', 'up'] }),
+    [
+      { name: 'pure code and small machines', argv: tests(light), isTests: true },
+      { name: 'checks', argv: ['npm', 'run', '--silent', 'check'] },
+    ],
+    ...(wantsRack ? [rackUp] : []),
   ],
-  [
-    [{ name: 'pure code and small machines', argv: tests(light), isTests: true }],
-    ifRack(onRack('boards that die', 'dead-boards')), // four minutes of waiting
-  ],
-  [ifRack(...rackStages)],
+  ...(wantsRack ? [[rackStages]] : []),
 ];
 
 /** Runs one stage to its end, showing what it prints. */
