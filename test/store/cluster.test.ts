@@ -91,7 +91,6 @@ void t.test('a leader that falls silent, with its connections open, is replaced'
   const cluster = await StoreCluster.create(['a', 'b', 'c']);
   t.teardown(() => cluster.close());
   await Promise.all(cluster.members.map((member) => cluster.start(member)));
-  const slow: number[] = [];
   for (let round = 1; round <= 3; round += 1) {
     const leader = await cluster.leader();
     const client = cluster.client(cluster.members.filter((member) => member !== leader));
@@ -101,12 +100,11 @@ void t.test('a leader that falls silent, with its connections open, is replaced'
     await client.put({ key: b('after') });
     const tookMs = Math.round(performance.now() - startMs);
     t.comment(`round ${round}: a write took ${tookMs} ms`);
-    if (tookMs >= 1500) slow.push(tookMs);
+    t.ok(tookMs < 1500);
     leader.child?.kill('SIGCONT');
     const again = cluster.client([leader]);
     t.equal((await again.range({ key: b('after') })).count, 1, 'the old leader does not answer from the past');
   }
-  t.ok(slow.length <= 1, `within one election, unless the votes split: ${slow.join()}`);
 });
 
 void t.test('all members killed at once come back with every acknowledged write', { timeout: 60_000 }, async (t) => {
