@@ -47,8 +47,8 @@ export async function sshToBoard(paths: RackPaths, board: Board, argv: readonly 
 async function enter(paths: RackPaths, board: string, argv: readonly string[]): Promise<string[]> {
   const init = await boardInit(paths, board);
   if (init === null) throw new RackError(`the plug of ${board} is out`);
-  // A shell waits in nsenter's place. That stops for good when a board that shuts down stops its child for a moment, and the board
-  // cannot end before somebody has waited for the child.
+  // A shell waits for the command. A shutdown stops all processes for a moment; nsenter would then stop itself for good, and the
+  // board cannot end before somebody has waited for the command.
   const waiter = ['sh', '-c', '"$@"; exit', 'sh'];
   return ['nsenter', '--target', String(init), '--all', '--no-fork', ...waiter, 'env', '-i', ...ENVIRONMENT, ...argv];
 }
