@@ -7,9 +7,9 @@ import { createHttpApiClient, type HttpApiClient } from '../src/client/http-api-
 import { createInformerSet } from '../src/client/informer-set.ts';
 import { createInformer } from '../src/client/informer.ts';
 import { deployments, endpointSlices, nodes, pods, services } from '../src/client/resources.ts';
-import { systemClock } from '../src/host/clock.ts';
+import { systemClock } from '../src/process/clock.ts';
 import { exec } from '../src/host/exec.ts';
-import { silentLog as log } from '../src/host/log.ts';
+import { silentLog as log } from '../src/process/log.ts';
 import { NodeLease } from '../src/kubelet/node/node-lease.ts';
 import { debianBin } from '../test/debian-programs.ts';
 import { APPS, manifestOf } from '../test/homelab/apps.ts';

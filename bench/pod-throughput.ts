@@ -9,7 +9,7 @@ import type { NetworkPolicy, Node } from '../src/api/objects.ts';
 import { createInformer } from '../src/client/informer.ts';
 import { nodes } from '../src/client/resources.ts';
 import { createIptables } from '../src/host/iptables.ts';
-import { silentLog } from '../src/host/log.ts';
+import { silentLog } from '../src/process/log.ts';
 import { createNetLinks } from '../src/host/net-links.ts';
 import { createVxlan } from '../src/host/net-vxlan.ts';
 import { createNft } from '../src/host/nft.ts';

@@ -1,7 +1,7 @@
-import { silentLog } from '../src/host/log.ts';
+import { silentLog } from '../src/process/log.ts';
 import type { ReplicaSet } from '../src/api/objects.ts';
 import { nodes, pods, replicaSets } from '../src/client/resources.ts';
-import { systemClock } from '../src/host/clock.ts';
+import { systemClock } from '../src/process/clock.ts';
 import { runScheduler } from '../src/scheduler/run-scheduler.ts';
 import { createFakeApiClient } from '../test/fake/api-client.ts';
 import { node, pod } from '../test/scheduler/arrange.ts';

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../test/fake/free-port.ts';
-import { createAuthority, issue } from '../src/host/pki.ts';
+import { createAuthority, issue } from '../src/pki/pki.ts';
 import { EtcdClient } from '../src/store/client/etcd-client.ts';
 import type { TlsPaths } from '../src/store/tls-files.ts';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { ServiceRange } from '../api/service-range.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import type { Auditor } from './audit/auditor.ts';
 import { AdmissionChain } from './admission/admission.ts';
 import type { TolerationDefaults } from './admission/default-toleration-seconds.ts';

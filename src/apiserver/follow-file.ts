@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { decodeText } from '../api/decode-text.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 
 const LOOK_MS = 10_000;
 

@@ -1,4 +1,4 @@
-import { Counter, Gauge, MetricRegistry } from '../host/metrics.ts';
+import { Counter, Gauge, MetricRegistry } from '../process/metrics.ts';
 
 const LABELS = ['name', 'type'];
 

@@ -1,4 +1,4 @@
-import { collectProcessMetrics, Counter, Gauge, Histogram, MetricRegistry } from '../host/metrics.ts';
+import { collectProcessMetrics, Counter, Gauge, Histogram, MetricRegistry } from '../process/metrics.ts';
 import { qualifiedResource } from '../api/kinds/kind.ts';
 import type { KindTable } from '../api/kinds/kind-table.ts';
 import type { WatchCaches } from './watch/watch-caches.ts';

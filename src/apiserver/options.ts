@@ -1,4 +1,4 @@
-import type { MetricRegistry } from '../host/metrics.ts';
+import type { MetricRegistry } from '../process/metrics.ts';
 import type { AdmissionPlugin } from './admission/admission.ts';
 import type { TokenWebhook } from './authentication/webhook-authenticator.ts';
 import type { AuditLogOptions } from './audit/audit-log.ts';

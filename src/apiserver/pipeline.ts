@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { X509Certificate } from 'node:crypto';
 import { Socket } from 'node:net';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { parseLabelSelector } from '../api/label-selector-parser.ts';
 import { parseFieldSelector, type Selector } from '../api/selector.ts';
 import { badRequest, StatusError } from '../api/status.ts';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { addressAt } from '../api/ipv4.ts';
-import { systemClock } from '../host/clock.ts';
-import { createLog, type Log } from '../host/log.ts';
-import { runTogether, type Runnable } from '../host/run-together.ts';
-import { untilAborted } from '../host/until-aborted.ts';
+import { systemClock } from '../process/clock.ts';
+import { createLog, type Log } from '../process/log.ts';
+import { runTogether, type Runnable } from '../process/run-together.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
 import { runTypeChecks } from './admission/policy/run-type-checks.ts';
 import { runChecks } from './aggregation/run-checks.ts';

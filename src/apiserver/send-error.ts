@@ -1,5 +1,5 @@
 import { errorText } from '../api/error-text.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { StatusError } from '../api/status.ts';
 import type { Exchange } from './exchange.ts';
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { runBrowser } from '../host/mdns.ts';
 import { proveServer, readKnownServers, writeKnownServers } from './discovery.ts';
 

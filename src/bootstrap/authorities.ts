@@ -1,4 +1,4 @@
-import { createAuthority, createKey, publicKeyHash, publicKeyOf, type Authority } from '../host/pki.ts';
+import { createAuthority, createKey, publicKeyHash, publicKeyOf, type Authority } from '../pki/pki.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import { join } from 'node:path';
 import type { BoardFiles } from './board-files.ts';

@@ -7,7 +7,7 @@ import {
   type Authority,
   type ExtendedUsage,
   type Subject,
-} from '../host/pki.ts';
+} from '../pki/pki.ts';
 import type { ControlKeys } from './authorities.ts';
 import type { BoardConfig } from './board-config.ts';
 import { type BoardFiles, keyPair } from './board-files.ts';

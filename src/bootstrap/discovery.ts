@@ -4,9 +4,9 @@ import { X509Certificate } from 'node:crypto';
 import { errorText } from '../api/error-text.ts';
 import { checkApiServer } from '../client/server-identity.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { type Announcement, runBrowser } from '../host/mdns.ts';
-import { publicKeyHash } from '../host/pki.ts';
+import { publicKeyHash } from '../pki/pki.ts';
 import type { BoardConfig } from './board-config.ts';
 
 /** An API server that proved to belong to the cluster of a token. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorText } from '../api/error-text.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import type { EtcdClient } from '../store/client/etcd-client.ts';
 import type { Member } from '../store/etcd-api/cluster.ts';
 

@@ -6,9 +6,9 @@ import { isReason } from '../api/status.ts';
 import { secrets } from '../client/resources.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { findOwnAddress, isOwnAddress, type OwnAddress } from '../host/own-address.ts';
-import { createKey, publicKeyHash, readCertificate } from '../host/pki.ts';
+import { createKey, publicKeyHash, readCertificate } from '../pki/pki.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
 import { isFounding, readControlKeys, writeControlKeys } from './authorities.ts';
 import {

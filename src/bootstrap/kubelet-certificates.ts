@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import type { ApiClient } from '../client/api-client.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
-import type { Log } from '../host/log.ts';
-import { createAuthority, createKey, issue } from '../host/pki.ts';
+import type { Log } from '../process/log.ts';
+import { createAuthority, createKey, issue } from '../pki/pki.ts';
 import { whyRenew } from './board-certificates.ts';
 import { type BoardFiles, keyPair } from './board-files.ts';
 import { requestCertificate } from './request-certificate.ts';

@@ -5,8 +5,8 @@ import { isReason } from '../api/status.ts';
 import { parseYaml } from '../api/yaml.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { configMaps } from '../client/resources.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 
 export interface SettingsOptions {
   readonly client: ApiClient;

@@ -7,7 +7,7 @@ import { COPIES_SECRET } from '../api/volume-copies.ts';
 import type { ApiClient, Resource } from '../client/api-client.ts';
 import { configMaps, ingressClasses, secrets, services } from '../client/resources.ts';
 import { writeFileAtomic } from '../host/file.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { type ControlKeys, isFounding, readFirstTokens, writeFirstTokens } from './authorities.ts';
 import type { BoardConfig } from './board-config.ts';
 import type { BoardFiles } from './board-files.ts';

@@ -1,6 +1,6 @@
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
-import { readCertificate } from '../host/pki.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import { readCertificate } from '../pki/pki.ts';
 import { type ControlKeys } from './authorities.ts';
 import { localCertificates, renewLocalCertificates } from './board-certificates.ts';
 import type { BoardConfig } from './board-config.ts';

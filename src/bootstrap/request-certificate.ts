@@ -3,7 +3,7 @@ import type { CertificateSigningRequest, CertificateSigningRequestSpec } from '.
 import { StatusError } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { certificateSigningRequests } from '../client/resources.ts';
-import { createSigningRequest, type Subject } from '../host/pki.ts';
+import { createSigningRequest, type Subject } from '../pki/pki.ts';
 
 type Usage = NonNullable<CertificateSigningRequestSpec['usages']>[number];
 

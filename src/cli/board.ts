@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BoardConfig, loadBoardConfig } from '../bootstrap/board-config.ts';
 import { type BoardFiles, boardFiles } from '../bootstrap/board-files.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { findOwnAddress } from '../host/own-address.ts';
 
 /** The board that this process runs on. No clients here: the store has none, and would have their code in memory. */

@@ -7,7 +7,7 @@ import { isReason } from '../api/status.ts';
 import { boardFiles } from '../bootstrap/board-files.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { nodes, pods } from '../client/resources.ts';
-import { type Clock, systemClock } from '../host/clock.ts';
+import { type Clock, systemClock } from '../process/clock.ts';
 import { asAdministrator } from './board-commands.ts';
 
 const LOOK_MS = 2_000;

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 
 const LOOK_MS = 5000;
 /** There must have been little to do for so many looks: work that goes on after a collection is slower for a while. */

@@ -4,7 +4,7 @@ import { ApiServers } from '../bootstrap/api-servers.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { configFromFiles } from '../client/credentials.ts';
 import { createHttpApiClient, type HttpApiClient } from '../client/http-api-client.ts';
-import { publicKeyHash } from '../host/pki.ts';
+import { publicKeyHash } from '../pki/pki.ts';
 import { API_PORT, type Board, LOCAL_API } from './board.ts';
 import { userAgent } from '../api/version.ts';
 

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { ApiClient } from '../client/api-client.ts';
-import type { Log } from '../host/log.ts';
-import { collectProcessMetrics, type MetricRegistry } from '../host/metrics.ts';
-import { runTogether, type Runnable } from '../host/run-together.ts';
+import type { Log } from '../process/log.ts';
+import { collectProcessMetrics, type MetricRegistry } from '../process/metrics.ts';
+import { runTogether, type Runnable } from '../process/run-together.ts';
 import { port, split } from './flag-values.ts';
 import type { PartServerOptions } from './part-server.ts';
 

@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import type { ApiClient } from '../client/api-client.ts';
 import { configMaps } from '../client/resources.ts';
-import { systemClock } from '../host/clock.ts';
-import { checkContext, type ServingContext } from '../host/https-server.ts';
-import { createAuthority, issue } from '../host/pki.ts';
-import type { Log } from '../host/log.ts';
+import { systemClock } from '../process/clock.ts';
+import { checkContext, type ServingContext } from '../wire/https-server.ts';
+import { createAuthority, issue } from '../pki/pki.ts';
+import type { Log } from '../process/log.ts';
 
 /** What TLS is made of; each may be absent. */
 export interface PartServerTlsFiles {

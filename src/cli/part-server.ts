@@ -7,11 +7,11 @@ import { StatusError } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { AccessReviewer } from '../client/delegated/access-reviewer.ts';
 import { Authenticator, type Caller } from '../client/delegated/authenticator.ts';
-import { systemClock } from '../host/clock.ts';
-import { listenUntilAborted, makeHttpsServer, renewContext } from '../host/https-server.ts';
-import type { Log } from '../host/log.ts';
-import type { MetricRegistry } from '../host/metrics.ts';
-import { runTogether } from '../host/run-together.ts';
+import { systemClock } from '../process/clock.ts';
+import { listenUntilAborted, makeHttpsServer, renewContext } from '../wire/https-server.ts';
+import type { Log } from '../process/log.ts';
+import type { MetricRegistry } from '../process/metrics.ts';
+import { runTogether } from '../process/run-together.ts';
 import { PartServerTls, type PartServerTlsFiles } from './part-server-tls.ts';
 
 /** Where a part says how it is, by the flags of its upstream twin. */

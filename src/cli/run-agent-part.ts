@@ -12,9 +12,9 @@ import { endpointSlices, nodes, serviceCidrs, services } from '../client/resourc
 import { HealthMetrics } from '../health/health-metrics.ts';
 import { runHealth } from '../health/run-health.ts';
 import { readStoreState } from '../health/store-state.ts';
-import { systemClock } from '../host/clock.ts';
-import { GrpcChannel } from '../host/grpc/grpc-channel.ts';
-import { runTogether } from '../host/run-together.ts';
+import { systemClock } from '../process/clock.ts';
+import { GrpcChannel } from '../wire/grpc/grpc-channel.ts';
+import { runTogether } from '../process/run-together.ts';
 import { defaultParts } from '../kubelet/default-parts.ts';
 import type { KubeletParts } from '../kubelet/kubelet-parts.ts';
 import { parseThresholds } from '../kubelet/eviction/thresholds.ts';

@@ -5,7 +5,7 @@ import { boardFiles } from '../bootstrap/board-files.ts';
 import { runJoin } from '../bootstrap/join.ts';
 import { identity } from '../client/credentials.ts';
 import { createHttpApiClient } from '../client/http-api-client.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { userAgent } from '../api/version.ts';
 
 /** Founds or joins the cluster, and leaves on disk what the other parts need. */

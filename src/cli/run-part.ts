@@ -1,5 +1,5 @@
 import { flushCompileCache } from 'node:module';
-import { createLog, type Log } from '../host/log.ts';
+import { createLog, type Log } from '../process/log.ts';
 import { type HeapBounds, trimMemory } from './memory-trim.ts';
 
 /** When a part's code has been loaded and used; later also the code that waits for its need, as for a certificate. */

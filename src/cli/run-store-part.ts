@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { STORE_ACCESS } from '../bootstrap/board-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { readStoreMember } from '../bootstrap/join-store.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { runStore, type StoreOptions } from '../store/run-store.ts';
 import { type Board, STORE_STATUS_URL } from './board.ts';
 import { addressWatch } from './watch-address.ts';

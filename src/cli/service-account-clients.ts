@@ -1,7 +1,7 @@
 import { type HttpApiClient, createHttpApiClient } from '../client/http-api-client.ts';
 import { loadKubeconfig } from '../client/kubeconfig.ts';
 import { serviceAccountConfig } from '../client/service-account-config.ts';
-import { systemClock } from '../host/clock.ts';
+import { systemClock } from '../process/clock.ts';
 import { userAgent } from '../api/version.ts';
 
 interface ServiceAccountClients {

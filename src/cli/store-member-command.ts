@@ -9,7 +9,7 @@ export function registerStoreMember(store: Command): void {
       const [{ openBoard }, { memberUrls }, { createLog }] = await Promise.all([
         import('./board.ts'),
         import('../bootstrap/join-store.ts'),
-        import('../host/log.ts'),
+        import('../process/log.ts'),
       ]);
       const { config, address } = await openBoard(createLog('store'), new AbortController().signal);
       if (config.role !== 'control') throw new Error('this board is a worker: it has no member of the store');

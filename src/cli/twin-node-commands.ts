@@ -2,9 +2,9 @@ import { hostname } from 'node:os';
 import type { Command } from 'commander';
 import { createInformerSet } from '../client/informer-set.ts';
 import { endpointSlices, nodes, services } from '../client/resources.ts';
-import { systemClock } from '../host/clock.ts';
+import { systemClock } from '../process/clock.ts';
 import { findOwnAddress } from '../host/own-address.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { runPart } from './run-part.ts';
 import { withClient } from './with-client.ts';
 
@@ -51,7 +51,7 @@ function registerKubelet(program: Command): void {
     .requiredOption('--client-ca-file <file>', 'authority of clients')
     .action((flags: KubeletFlags) =>
       runPart('kubelet', async (log, signal) => {
-        const { GrpcChannel } = await import('../host/grpc/grpc-channel.ts');
+        const { GrpcChannel } = await import('../wire/grpc/grpc-channel.ts');
         const { defaultParts } = await import('../kubelet/default-parts.ts');
         const { runKubeletWith } = await import('../kubelet/run-kubelet.ts');
         const { parseThresholds } = await import('../kubelet/eviction/thresholds.ts');

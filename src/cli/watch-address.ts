@@ -1,6 +1,6 @@
-import { type Clock, systemClock } from '../host/clock.ts';
+import { type Clock, systemClock } from '../process/clock.ts';
 import { findOwnAddress, isOwnAddress } from '../host/own-address.ts';
-import type { Runnable } from '../host/run-together.ts';
+import type { Runnable } from '../process/run-together.ts';
 import type { Board } from './board.ts';
 
 interface WatchAddressOptions {

@@ -1,8 +1,8 @@
 import type { CoreEvent, KubeObject, ObjectReference } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import type { ApiClient } from './api-client.ts';
 import { EventCorrelator, type EventPlan, type Occurrence } from './event-correlator.ts';
 import { coreEvents } from './resources.ts';

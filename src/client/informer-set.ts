@@ -1,6 +1,6 @@
 import type { KubeObject } from '../api/objects.ts';
-import { runTogether } from '../host/run-together.ts';
-import { untilAborted } from '../host/until-aborted.ts';
+import { runTogether } from '../process/run-together.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 import type { ApiClient, Resource } from './api-client.ts';
 import { createInformer, type Informer, type InformerOptions } from './informer.ts';
 import type { IndexFunction } from './indexed-cache.ts';

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../api/objects.ts';
-import { systemClock, type Clock } from '../host/clock.ts';
-import { createLog, type Log } from '../host/log.ts';
-import { unlessAborted } from '../host/until-aborted.ts';
+import { systemClock, type Clock } from '../process/clock.ts';
+import { createLog, type Log } from '../process/log.ts';
+import { unlessAborted } from '../process/until-aborted.ts';
 import type { ApiClient, Resource } from './api-client.ts';
 import { IndexedCache, type IndexFunction } from './indexed-cache.ts';
 import { runReflector } from './reflector.ts';

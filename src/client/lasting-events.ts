@@ -1,5 +1,5 @@
 import type { ObjectReference } from '../api/objects.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { EventRecorder } from './event-recorder.ts';
 
 /** Something that is so for as long as it is said. */

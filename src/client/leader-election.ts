@@ -1,7 +1,7 @@
 import type { Lease } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import type { ApiClient, ObjectKey } from './api-client.ts';
 import { claimed, mayTake, observe, released, type Observed } from './leader-record.ts';
 import { leases } from './resources.ts';

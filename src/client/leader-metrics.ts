@@ -1,4 +1,4 @@
-import { Gauge, type MetricRegistry } from '../host/metrics.ts';
+import { Gauge, type MetricRegistry } from '../process/metrics.ts';
 
 const NAME = 'leader_election_master_status';
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { httpRequest, httpsRequest } from '../host/http.ts';
+import { httpRequest, httpsRequest } from '../wire/http.ts';
 
 /** The authority to trust and our own identity, each as PEM in base64 or in a file; the fields of ExtenderTLSConfig. */
 export interface TlsSettings {

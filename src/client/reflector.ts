@@ -1,7 +1,7 @@
 import type { KubeObject } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import type { ApiClient, Resource } from './api-client.ts';
 
 /** The writing side of a cache. */

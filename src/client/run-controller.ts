@@ -1,4 +1,4 @@
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** A controller's parts. */

@@ -1,6 +1,6 @@
 import type { TokenRequest } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { ApiClient } from './api-client.ts';
 import { type ClientConfig, identity } from './credentials.ts';
 import { serviceAccounts, serviceAccountTokens } from './resources.ts';

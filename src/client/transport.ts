@@ -1,8 +1,8 @@
 import { errorText } from '../api/error-text.ts';
 import { StatusError } from '../api/status.ts';
-import { systemClock, type Clock } from '../host/clock.ts';
-import { createLog, type Log } from '../host/log.ts';
-import { unlessAborted } from '../host/until-aborted.ts';
+import { systemClock, type Clock } from '../process/clock.ts';
+import { createLog, type Log } from '../process/log.ts';
+import { unlessAborted } from '../process/until-aborted.ts';
 import { Credentials, type ClientConfig } from './credentials.ts';
 import {
   Http2Connection,

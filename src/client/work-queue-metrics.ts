@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type MetricRegistry } from '../host/metrics.ts';
+import { Counter, Gauge, Histogram, type MetricRegistry } from '../process/metrics.ts';
 import type { WorkQueueObserver } from './work-queue.ts';
 
 /** 10 ns to 10 s by powers of ten, as component-base's workqueue metrics. */

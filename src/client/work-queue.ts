@@ -1,6 +1,6 @@
-import { systemClock, type Clock } from '../host/clock.ts';
-import { createLog, type Log } from '../host/log.ts';
-import { untilAborted } from '../host/until-aborted.ts';
+import { systemClock, type Clock } from '../process/clock.ts';
+import { createLog, type Log } from '../process/log.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 import { isReason } from '../api/status.ts';
 import { Heap } from './heap.ts';
 

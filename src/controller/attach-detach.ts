@@ -13,7 +13,7 @@ import {
   pods,
   volumeAttachments,
 } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { isAttachable, planAttachments } from './attach-plan.ts';
 import { type CreateController, queuedController } from './controller.ts';
 import { readyStatus } from './node-health.ts';

@@ -8,7 +8,7 @@ import type { EventRecorder } from '../client/event-recorder.ts';
 import type { Informer } from '../client/informer.ts';
 import { horizontalPodAutoscalers, pods } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { demandOf, type Scaled, toleranceOf } from './autoscaler-demand.ts';
 import { MetricsClient } from './autoscaler-metrics.ts';
 import { decideReplicas, type Memory, remember, type Why } from './autoscaler-plan.ts';

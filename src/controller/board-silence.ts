@@ -1,4 +1,4 @@
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 
 /** Three renewals of a board's Lease. */
 const SILENT_MS = 12_000;

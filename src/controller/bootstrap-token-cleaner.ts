@@ -2,7 +2,7 @@ import type { Secret } from '../api/objects.ts';
 import { ignoring } from '../api/status.ts';
 import { createInformer } from '../client/informer.ts';
 import { secrets } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 
 const NAMESPACE = 'kube-system';

@@ -1,5 +1,5 @@
 import type { CertificateSigningRequestSpec, Node } from '../api/objects.ts';
-import type { ExtendedUsage, SigningRequest } from '../host/pki.ts';
+import type { ExtendedUsage, SigningRequest } from '../pki/pki.ts';
 
 /** What each signer demands of a request (kubernetes.io, "Certificates and Certificate Signing Requests"). Pure. */
 

@@ -6,7 +6,7 @@ import type {
 import { ignoring, isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
 import { certificateSigningRequests, leases, nodes, subjectAccessReviews } from '../client/resources.ts';
-import { type Authority, readSigningRequest, type SigningRequest, signRequest } from '../host/pki.ts';
+import { type Authority, readSigningRequest, type SigningRequest, signRequest } from '../pki/pki.ts';
 import { BoardSilence } from './board-silence.ts';
 import {
   API_CLIENT,

@@ -1,4 +1,4 @@
-import type { Authority } from '../host/pki.ts';
+import type { Authority } from '../pki/pki.ts';
 import type { CreateController } from './controller.ts';
 import { createAttachDetachController } from './attach-detach.ts';
 import { createAutoscalerController } from './autoscaler.ts';

@@ -5,9 +5,9 @@ import type { InformerSet } from '../client/informer-set.ts';
 import { runController } from '../client/run-controller.ts';
 import type { Informer } from '../client/informer.ts';
 import { createWorkQueue, type WorkQueue, type WorkQueueObserver } from '../client/work-queue.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
-import type { Runnable } from '../host/run-together.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import type { Runnable } from '../process/run-together.ts';
 import { isNamespaceTerminating } from './namespace-terminating.ts';
 
 /** What every controller is given. */

@@ -8,7 +8,7 @@ import { type EventRecorder, referenceTo } from '../client/event-recorder.ts';
 import type { Informer } from '../client/informer.ts';
 import { cronJobs, jobs } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type ControllerContext, type CreateController, queuedController, queueEach } from './controller.ts';
 import { byControllerUid, controllerRefTo } from './controller-ref.ts';
 import { activeJobs, isJobOf, jobOfRun, type Note, planRun, surplusJobs } from './cron-job-plan.ts';

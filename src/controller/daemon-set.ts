@@ -5,7 +5,7 @@ import { selectorOf } from '../api/selector.ts';
 import type { Informer } from '../client/informer.ts';
 import { daemonSets, nodes } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController } from './controller.ts';
 import { createPods, slowStart } from './create-pods.ts';
 import { type DaemonSetState, daemonSetStatus, planDaemonSet } from './daemon-set-plan.ts';

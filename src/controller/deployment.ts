@@ -6,7 +6,7 @@ import { selectorOf } from '../api/selector.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { deployments, pods, replicaSets } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import {
   type ControllerContext,
   type CreateController,

@@ -9,7 +9,7 @@ import type { EventRecorder } from '../client/event-recorder.ts';
 import type { Informer } from '../client/informer.ts';
 import { podDisruptionBudgets, pods, replicaSets } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { type Runnable, runTogether } from '../host/run-together.ts';
+import { type Runnable, runTogether } from '../process/run-together.ts';
 import {
   type ControllerContext,
   type CreateController,

@@ -5,7 +5,7 @@ import { isPodTerminal } from '../api/pod-facts.ts';
 import { isReason } from '../api/status.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { persistentVolumeClaims, pods } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 import { controllerRefTo } from './controller-ref.ts';
 

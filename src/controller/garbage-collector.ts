@@ -3,7 +3,7 @@ import { ignoring, isReason } from '../api/status.ts';
 import type { Resource } from '../client/api-client.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
 import { createWorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import type { ControllerContext, CreateController } from './controller.ts';
 import { KindWatches, type KindObserver } from './kind-watches.ts';
 import { FOREGROUND, type OwnedObject, OwnerGraph, type OwnerState, planGarbage } from './owner-graph.ts';

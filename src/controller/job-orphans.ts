@@ -3,7 +3,7 @@ import type { Pod } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { jobs, pods } from '../client/resources.ts';
-import type { Runnable } from '../host/run-together.ts';
+import type { Runnable } from '../process/run-together.ts';
 import { type ControllerContext, keyOf, queuedController, splitKey } from './controller.ts';
 import { byControllerUid } from './controller-ref.ts';
 import { endOf, isOurs, isTracked, TRACKING_FINALIZER } from './job-rules.ts';

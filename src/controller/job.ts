@@ -3,7 +3,7 @@ import type { Job, JobStatus, Pod } from '../api/objects.ts';
 import { selectorOf } from '../api/selector.ts';
 import { jobs } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController } from './controller.ts';
 import { createPods } from './create-pods.ts';
 import { type FailureRecord, type JobPlan, planJob } from './job-plan.ts';

@@ -8,7 +8,7 @@ import { createInformer, type Lister } from '../client/informer.ts';
 import { LastingEvents } from '../client/lasting-events.ts';
 import { configMaps, nodes, services } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { parsePool, type AddressPool } from './address-pool-plan.ts';
 import {
   type ControllerContext,

@@ -5,7 +5,7 @@ import { claimNamesOf } from '../api/persistent-volume.ts';
 import { isPodTerminal } from '../api/pod-facts.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 import { whereabouts } from './lost-volume-plan.ts';
 

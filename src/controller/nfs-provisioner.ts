@@ -6,7 +6,7 @@ import { COPY_SCHEDULE } from '../api/volume-copies.ts';
 import { ignoring } from '../api/status.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, queuedController, queueEach, splitKey } from './controller.ts';
 import { makerOf, nfsRefusal, nfsVolume } from './nfs-volume-plan.ts';
 import { BY_NODE, deleteReleased } from './provisioned-volumes.ts';

@@ -3,7 +3,7 @@ import { isDeleting } from '../api/object-facts.ts';
 import type { Node } from '../api/objects.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { nodes } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, queueEach } from './controller.ts';
 
 /** Bits of a board's own pod network within the cluster's. */

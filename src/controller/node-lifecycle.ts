@@ -1,7 +1,7 @@
 import { createInformer } from '../client/informer.ts';
 import { leases, nodes, pods } from '../client/resources.ts';
-import { runTogether, type Runnable } from '../host/run-together.ts';
-import { probeTcp } from '../host/tcp-probe.ts';
+import { runTogether, type Runnable } from '../process/run-together.ts';
+import { probeTcp } from '../wire/tcp-probe.ts';
 import { type ControllerContext, type CreateController, queuedController, queueEach } from './controller.ts';
 import { markPodsNotReady } from './mark-pods-not-ready.ts';
 import { readyStatus, taintsFor } from './node-health.ts';

@@ -3,7 +3,7 @@ import type { Lease, Node, Pod } from '../api/objects.ts';
 import { type EventRecorder, referenceTo } from '../client/event-recorder.ts';
 import type { Informer } from '../client/informer.ts';
 import { nodes } from '../client/resources.ts';
-import { type ProbeResult } from '../host/tcp-probe.ts';
+import { type ProbeResult } from '../wire/tcp-probe.ts';
 import type { ControllerContext } from './controller.ts';
 import { markPodsNotReady } from './mark-pods-not-ready.ts';
 import { ASK_AFTER_MS, isLost, lostConditions } from './node-health.ts';

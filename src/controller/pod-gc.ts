@@ -3,7 +3,7 @@ import type { Node, Pod } from '../api/objects.ts';
 import { ignoring, isReason } from '../api/status.ts';
 import { disruptPod } from '../client/disrupt-pod.ts';
 import { nodes, pods } from '../client/resources.ts';
-import type { Runnable } from '../host/run-together.ts';
+import type { Runnable } from '../process/run-together.ts';
 import { readyStatus } from './node-health.ts';
 import { type ControllerContext, type CreateController } from './controller.ts';
 import { isPodTerminal } from '../api/pod-facts.ts';

@@ -4,7 +4,7 @@ import type { KubeObject, ReplicaSet, ReplicationController } from '../api/objec
 import { selectorOf } from '../api/selector.ts';
 import type { Resource } from '../client/api-client.ts';
 import { replicaSets, replicationControllers } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, queuedController } from './controller.ts';
 import { OwnedPods } from './owned-pods.ts';
 import { replicaSetStatus } from './replica-set-plan.ts';

@@ -5,7 +5,7 @@ import { deviceClaimsOf } from '../api/pod-devices.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { pods, resourceClaims, resourceClaimTemplates } from '../client/resources.ts';
 import { WrittenCache } from '../client/written-cache.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 import { createResourceClaimRelease } from './resource-claim-release.ts';
 import { makeClaims, reserveClaims, type ClaimSources } from './resource-claim-make.ts';

@@ -4,7 +4,7 @@ import { addUsage, countedBy, pickUsage, quotaMatches, type Usage, usageOf } fro
 import { ignoring } from '../api/status.ts';
 import { resourceQuotas } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 import { QuotaKinds } from './resource-quota-kinds.ts';
 

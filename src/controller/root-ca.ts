@@ -2,7 +2,7 @@ import { isDeleting } from '../api/object-facts.ts';
 import { ignoring } from '../api/status.ts';
 import { createInformer } from '../client/informer.ts';
 import { configMaps, namespaces } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, queuedController } from './controller.ts';
 
 const NAME = 'kube-root-ca.crt';

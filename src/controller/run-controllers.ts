@@ -5,10 +5,10 @@ import { type LeaderElectionOptions, runLeaderElection } from '../client/leader-
 import { createLeaderMetrics } from '../client/leader-metrics.ts';
 import type { WorkQueueObserver } from '../client/work-queue.ts';
 import { createWorkQueueMetrics } from '../client/work-queue-metrics.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
-import type { MetricRegistry } from '../host/metrics.ts';
-import { runTogether } from '../host/run-together.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import type { MetricRegistry } from '../process/metrics.ts';
+import { runTogether } from '../process/run-together.ts';
 import type { ControllerContext } from './controller.ts';
 import { allControllers, chosenControllers, type ControllerSettings } from './controller-list.ts';
 

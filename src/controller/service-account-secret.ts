@@ -3,7 +3,7 @@ import { ignoring, isReason } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createInformer } from '../client/informer.ts';
 import { secrets, serviceAccounts, serviceAccountTokens } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 
 const TYPE = 'kubernetes.io/service-account-token';

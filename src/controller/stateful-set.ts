@@ -7,7 +7,7 @@ import { isReason } from '../api/status.ts';
 import type { Informer } from '../client/informer.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../client/resources.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController } from './controller.ts';
 import { slowStart } from './create-pods.ts';
 import { OwnedPods } from './owned-pods.ts';

@@ -4,7 +4,7 @@ import { ignoring, isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
 import type { ApiClient, Resource } from '../client/api-client.ts';
 import { customResourceDefinitions, storageVersionMigrations } from '../client/resources.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import { type CreateController, queuedController, queueEach } from './controller.ts';
 import { discoverResources } from './discover-resources.ts';
 

@@ -4,7 +4,7 @@ import { tolerates } from '../api/toleration.ts';
 import { disruptPod } from '../client/disrupt-pod.ts';
 import { referenceTo } from '../client/event-recorder.ts';
 import { nodes, pods } from '../client/resources.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 import { isDisrupted } from './node-health.ts';
 import { byNodeName } from './node-name-index.ts';

@@ -15,7 +15,7 @@ import { type EventRecorder, referenceTo } from '../client/event-recorder.ts';
 import { persistentVolumeClaims, persistentVolumes, pods, storageClasses } from '../client/resources.ts';
 import { WrittenCache } from '../client/written-cache.ts';
 import type { WorkQueue } from '../client/work-queue.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { boundClaim, boundClaimStatus, planClaim, type Told } from './claim-plan.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController, splitKey } from './controller.ts';
 import { planVolume, undeletable, unboundVolume } from './volume-plan.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 
 const PER_ITEM_MS = 5;
 const INTERVAL_MAX_MS = 1_000;

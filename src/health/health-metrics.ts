@@ -1,4 +1,4 @@
-import { Gauge, MetricRegistry } from '../host/metrics.ts';
+import { Gauge, MetricRegistry } from '../process/metrics.ts';
 import type { BoardSignals } from './board-signals.ts';
 
 interface Written {

@@ -1,4 +1,4 @@
-import { httpRequest } from '../host/http.ts';
+import { httpRequest } from '../wire/http.ts';
 
 /** What the store of a control board tells on its loopback port, by etcd's names. */
 const TOLD =

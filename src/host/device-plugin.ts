@@ -1,9 +1,9 @@
 import { chmod, rm } from 'node:fs/promises';
-import { GrpcChannel } from './grpc/grpc-channel.ts';
-import { grpcMethod } from './grpc/grpc-method.ts';
-import { GrpcServer } from './grpc/grpc-server.ts';
-import { serveUnary } from './grpc/grpc-service.ts';
-import { field, map, message, repeated } from './protobuf.ts';
+import { GrpcChannel } from '../wire/grpc/grpc-channel.ts';
+import { grpcMethod } from '../wire/grpc/grpc-method.ts';
+import { GrpcServer } from '../wire/grpc/grpc-server.ts';
+import { serveUnary } from '../wire/grpc/grpc-service.ts';
+import { field, map, message, repeated } from '../protobuf/protobuf.ts';
 
 /** What a device plugin wants to be asked beyond the least. */
 interface PluginOptions {

@@ -2,7 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import type { EventEmitter } from 'node:events';
 import { Bonjour, type Browser, type Service } from 'bonjour-service';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { untilAborted } from './until-aborted.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 
 /** Boards find each other by multicast DNS service discovery (RFC 6762, RFC 6763). The one file that knows bonjour-service. */
 

@@ -3,7 +3,7 @@ import { isPodTerminal } from '../api/pod-facts.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
 import { createInformer } from '../client/informer.ts';
 import { nodes, pods, runtimeClasses, serviceAccountTokens, services } from '../client/resources.ts';
-import type { Runnable } from '../host/run-together.ts';
+import type { Runnable } from '../process/run-together.ts';
 import type { Board } from '../host/board.ts';
 import type { EvictionManager } from './eviction/eviction-manager.ts';
 import { makeEviction, makeImageGarbage } from './eviction/make-eviction.ts';

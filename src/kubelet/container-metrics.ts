@@ -1,5 +1,5 @@
 import type { PodStatus } from '../api/objects.ts';
-import { Counter, type MetricRegistry } from '../host/metrics.ts';
+import { Counter, type MetricRegistry } from '../process/metrics.ts';
 
 /** Where a status has containers of a type, and what upstream's metrics call it. */
 const TYPES = [

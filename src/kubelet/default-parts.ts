@@ -1,8 +1,8 @@
-import { systemClock } from '../host/clock.ts';
+import { systemClock } from '../process/clock.ts';
 import { CriImages } from '../host/cri/cri-images.ts';
 import { CriRuntime } from '../host/cri/cri-runtime.ts';
-import type { GrpcChannel } from '../host/grpc/grpc-channel.ts';
-import type { Log } from '../host/log.ts';
+import type { GrpcChannel } from '../wire/grpc/grpc-channel.ts';
+import type { Log } from '../process/log.ts';
 import { systemdRestartTimer } from '../host/restart-timer.ts';
 import type { KubeletParts } from './kubelet-parts.ts';
 import { runHttpHandler } from './probes/http-handler.ts';

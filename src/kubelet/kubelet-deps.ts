@@ -1,8 +1,8 @@
 import type { PodDevices } from './devices/pod-devices.ts';
 import type { Node, Pod, Service } from '../api/objects.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { Images, Runtime } from '../host/cri/cri.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import type { ContainerMetrics } from './container-metrics.ts';
 import type { LimitFacts } from './container/container-resources.ts';
 import type { BoardResources } from './container/downward-value.ts';

@@ -2,8 +2,8 @@ import type { ConfigMap, Pod, Secret } from '../api/objects.ts';
 import { isReason, StatusError } from '../api/status.ts';
 import type { ApiClient, ObjectKey, Resource } from '../client/api-client.ts';
 import { configMaps, secrets } from '../client/resources.ts';
-import type { Clock } from '../host/clock.ts';
-import { unlessAborted } from '../host/until-aborted.ts';
+import type { Clock } from '../process/clock.ts';
+import { unlessAborted } from '../process/until-aborted.ts';
 import { podNamespace, podUid } from './pod-identity.ts';
 
 /** Position in the order of all arrivals of pods and beginnings of reads. */

@@ -1,8 +1,8 @@
 import type { Pod } from '../api/objects.ts';
 import { isPodActive } from '../api/pod-facts.ts';
 import { StatusError } from '../api/status.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import { describePod } from './pod-identity.ts';
 import type { Ending, PodSyncer } from './pod-syncer.ts';
 import { StartError } from './container/start-error.ts';

@@ -1,7 +1,7 @@
 import type { Pod } from '../api/objects.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
-import { untilAborted } from '../host/until-aborted.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 import { describePod, podFullName, podUid } from './pod-identity.ts';
 import { PodWorker } from './pod-worker.ts';
 import type { PodActs, PodEnd } from './pod-worker.ts';

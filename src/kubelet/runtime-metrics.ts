@@ -1,5 +1,5 @@
 import type { Images, Runtime } from '../host/cri/cri.ts';
-import { Counter, Histogram, MetricRegistry } from '../host/metrics.ts';
+import { Counter, Histogram, MetricRegistry } from '../process/metrics.ts';
 
 /** Calls of the runtime by the names that upstream's metrics have for them; event streams are no calls. */
 const RUNTIME_CALLS = {

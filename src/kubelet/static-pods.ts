@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { errorText } from '../api/error-text.ts';
 import type { Pod } from '../api/objects.ts';
 import { decodeText } from '../api/decode-text.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import { podFullName } from './pod-identity.ts';
 import { staticPod } from './static-pod.ts';
 

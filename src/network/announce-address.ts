@@ -1,5 +1,5 @@
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import type { NetLinks } from '../host/net-links.ts';
 
 export interface Announcement {

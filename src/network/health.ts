@@ -1,4 +1,4 @@
-import { runStatusServer, type StatusServerOptions } from '../host/status-server.ts';
+import { runStatusServer, type StatusServerOptions } from '../wire/status-server.ts';
 
 /** Serves /health (always well) and /ready until aborted, in the words of CoreDNS. */
 export async function runHealth(

@@ -1,10 +1,10 @@
 import type { Node } from '../api/objects.ts';
 import type { Informer } from '../client/informer.ts';
-import { systemClock, type Clock } from '../host/clock.ts';
+import { systemClock, type Clock } from '../process/clock.ts';
 import { execAny } from '../host/exec.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import { createIptables, type Iptables } from '../host/iptables.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { createNetLinks, type Link, type NetLinks } from '../host/net-links.ts';
 import { createVxlan, type Vxlan } from '../host/net-vxlan.ts';
 import { createNft, type Nft } from '../host/nft.ts';

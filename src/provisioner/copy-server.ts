@@ -7,9 +7,9 @@ import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
 import { COPIES_PORT } from '../api/volume-copies.ts';
-import { createHttpsServer } from '../host/http.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import { createHttpsServer } from '../wire/http.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 
 /** What the server of copies works with. */
 export interface CopyServerOptions {

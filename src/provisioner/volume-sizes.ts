@@ -1,7 +1,7 @@
 import type { PersistentVolume } from '../api/objects.ts';
 import { formatBytes, parseUnits } from '../api/quantity.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { readMounts } from '../host/mount.ts';
 import { treeSum } from '../host/tree-sum.ts';
 import { limitFolder, projectIdOf, quotaMount } from './size-limit.ts';

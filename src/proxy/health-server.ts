@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Node } from '../api/objects.ts';
-import type { Clock } from '../host/clock.ts';
-import { runStatusServer, type StatusServerOptions } from '../host/status-server.ts';
+import type { Clock } from '../process/clock.ts';
+import { runStatusServer, type StatusServerOptions } from '../wire/status-server.ts';
 import type { ProxyMetrics } from './proxy-metrics.ts';
 
 export interface HealthOptions {

@@ -1,8 +1,8 @@
 import type { EndpointSlice, Service } from '../api/objects.ts';
 import type { Lister } from '../client/informer.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { Conntrack, FlowProtocol } from '../host/conntrack.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import type { Nft } from '../host/nft.ts';
 import { TableCommands, type Command } from '../nft/command.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';

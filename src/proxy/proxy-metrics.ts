@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, MetricRegistry } from '../host/metrics.ts';
+import { Counter, Gauge, Histogram, MetricRegistry } from '../process/metrics.ts';
 
 /** Longer than this behind its changes, the proxy is not healthy: twice kube-proxy's sync period of 30 s. */
 const UNHEALTHY_MS = 60_000;

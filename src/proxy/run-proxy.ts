@@ -1,10 +1,10 @@
 import type { EndpointSlice, Node, Service, ServiceCIDR } from '../api/objects.ts';
 import type { Informer } from '../client/informer.ts';
-import { systemClock, type Clock } from '../host/clock.ts';
+import { systemClock, type Clock } from '../process/clock.ts';
 import { createConntrack, makeRoomForFlows, type Conntrack } from '../host/conntrack.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { createNft, type Nft } from '../host/nft.ts';
-import { runTogether } from '../host/run-together.ts';
+import { runTogether } from '../process/run-together.ts';
 import { runHealthServer, runMetricsServer } from './health-server.ts';
 import { Proxier } from './proxier.ts';
 import { ProxyMetrics } from './proxy-metrics.ts';

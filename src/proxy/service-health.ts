@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
-import type { Log } from '../host/log.ts';
-import { createHttpServer } from '../host/http.ts';
-import { untilAborted } from '../host/until-aborted.ts';
+import type { Log } from '../process/log.ts';
+import { createHttpServer } from '../wire/http.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 
 /** What a load balancer is told of one Service on this node. */
 export interface ServiceHealth {

@@ -1,6 +1,6 @@
 import type { Node, Pod } from '../api/objects.ts';
 import { postJson } from '../client/post-json.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import type { ExtenderConfig } from './extender-config.ts';
 import { SCORE_MAX, unresolvable, unschedulable, type Rejection } from './framework.ts';
 import type { PodInfo } from './pod-info.ts';

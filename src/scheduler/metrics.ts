@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type MetricRegistry } from '../host/metrics.ts';
+import { Counter, Gauge, Histogram, type MetricRegistry } from '../process/metrics.ts';
 import type { Place } from './scheduling-queue.ts';
 
 /** What came of one try to place a pod. */

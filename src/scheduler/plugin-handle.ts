@@ -2,7 +2,7 @@ import type { PodDisruptionBudget } from '../api/objects.ts';
 import type { Selector } from '../api/selector.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { DeviceView } from './devices/device-view.ts';
 import type { Cycle, Plugin, Rejection, Snapshot } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';

@@ -4,8 +4,8 @@ import { isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { pods } from '../client/resources.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
 import type { Rejection } from './framework.ts';
 import type { PodInfo } from './pod-info.ts';
 

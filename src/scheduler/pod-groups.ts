@@ -2,9 +2,9 @@ import type { KubeObject } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { ApiClient, Resource } from '../client/api-client.ts';
 import { createInformer, type Informer } from '../client/informer.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Log } from '../host/log.ts';
-import { runTogether } from '../host/run-together.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import { runTogether } from '../process/run-together.ts';
 import type { PodInfo } from './pod-info.ts';
 
 /** Pods that are placed together or not at all. */

@@ -1,7 +1,7 @@
 import type { ClusterEvent } from './cluster-event.ts';
 import type { ExtensionPoint, ProfileConfig } from './config.ts';
 import type { Extenders } from './extenders.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { Cycle, Plugin, Queued, Rejection } from './framework.ts';
 import type { PluginHandle } from './plugin-handle.ts';
 import type { Gang } from './pod-groups.ts';

@@ -1,4 +1,4 @@
-import type { MetricRegistry } from '../host/metrics.ts';
+import type { MetricRegistry } from '../process/metrics.ts';
 import type { Namespace, Pod, StatefulSet } from '../api/objects.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
@@ -14,9 +14,9 @@ import {
   statefulSets,
 } from '../client/resources.ts';
 import { StatusError } from '../api/status.ts';
-import { systemClock, type Clock } from '../host/clock.ts';
-import { createLog, type Log } from '../host/log.ts';
-import { runTogether, type Runnable } from '../host/run-together.ts';
+import { systemClock, type Clock } from '../process/clock.ts';
+import { createLog, type Log } from '../process/log.ts';
+import { runTogether, type Runnable } from '../process/run-together.ts';
 import { DEFAULT_CONFIG, readSchedulerConfig } from './config.ts';
 import { deviceInformers, deviceView, followDevices } from './devices/device-view.ts';
 import { createSchedulerMetrics } from './metrics.ts';

@@ -1,5 +1,5 @@
 import { Heap } from '../client/heap.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import { eventLabel, type ClusterEvent } from './cluster-event.ts';
 import type { Queued } from './framework.ts';
 import type { PodInfo } from './pod-info.ts';

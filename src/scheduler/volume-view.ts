@@ -18,7 +18,7 @@ import {
   storageClasses,
 } from '../client/resources.ts';
 import { WrittenCache } from '../client/written-cache.ts';
-import type { Clock } from '../host/clock.ts';
+import type { Clock } from '../process/clock.ts';
 import type { StorageEvent } from './cluster-event.ts';
 
 /** What the volumes' plugins look at. Claims and volumes show what has been promised to pods that are being bound. */

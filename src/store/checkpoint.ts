@@ -1,4 +1,4 @@
-import { field, message, repeated } from '../host/protobuf.ts';
+import { field, message, repeated } from '../protobuf/protobuf.ts';
 import { storedAuth } from './auth/auth-store.ts';
 import type { StoredAuth } from './auth/auth-store.ts';
 import { alarmMember } from './etcd-api/maintenance.ts';

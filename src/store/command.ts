@@ -1,4 +1,4 @@
-import { field, message, repeated } from '../host/protobuf.ts';
+import { field, message, repeated } from '../protobuf/protobuf.ts';
 import { authChange, caller } from './auth/auth-change.ts';
 import type { AuthChange, Caller } from './auth/auth-change.ts';
 import { alarmRequest } from './etcd-api/maintenance.ts';

@@ -1,8 +1,8 @@
-import { systemClock } from '../host/clock.ts';
-import type { ClientTls } from '../host/grpc/grpc-connection.ts';
-import { GrpcChannel } from '../host/grpc/grpc-channel.ts';
+import { systemClock } from '../process/clock.ts';
+import type { ClientTls } from '../wire/grpc/grpc-connection.ts';
+import { GrpcChannel } from '../wire/grpc/grpc-channel.ts';
 import type { Disk } from '../host/disk.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { clusterIdOf, foundingId } from './member-info.ts';
 import type { MemberInfo } from './member-info.ts';
 import { foundMember, joinMember, readIdentity } from './open-member.ts';

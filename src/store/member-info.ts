@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Environment } from '../host/environment.ts';
-import { field, message, repeated } from '../host/protobuf.ts';
+import { field, message, repeated } from '../protobuf/protobuf.ts';
 import type { Member } from './etcd-api/cluster.ts';
 
 /** One member as all members know it; whether it votes stands in the Raft configuration alone. */

@@ -1,5 +1,5 @@
 import type { Environment } from '../host/environment.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import { entriesSize } from '../raft/entry.ts';
 import type { Message } from '../raft/message.ts';
 import type { ReadState, SoftState } from '../raft/ready.ts';

@@ -1,4 +1,4 @@
-import { field, message } from '../host/protobuf.ts';
+import { field, message } from '../protobuf/protobuf.ts';
 import type { ConfChangeType } from '../raft/conf-change.ts';
 import type { ConfState } from '../raft/snapshot.ts';
 import type { Status } from '../raft/status.ts';

@@ -1,6 +1,6 @@
 import type { Environment } from '../host/environment.ts';
 import { pause } from '../host/environment.ts';
-import type { Log } from '../host/log.ts';
+import type { Log } from '../process/log.ts';
 import type { MemberId } from '../raft/entry.ts';
 import { isLocalThread, LOCAL_APPEND_THREAD } from '../raft/message.ts';
 import type { Message } from '../raft/message.ts';

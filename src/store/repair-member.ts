@@ -1,11 +1,11 @@
 import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { systemClock } from '../host/clock.ts';
+import { systemClock } from '../process/clock.ts';
 import { openDisk, syncFolder } from '../host/disk.ts';
 import type { Disk } from '../host/disk.ts';
-import { GrpcChannel } from '../host/grpc/grpc-channel.ts';
-import type { ClientTls } from '../host/grpc/grpc-connection.ts';
-import type { Log } from '../host/log.ts';
+import { GrpcChannel } from '../wire/grpc/grpc-channel.ts';
+import type { ClientTls } from '../wire/grpc/grpc-connection.ts';
+import type { Log } from '../process/log.ts';
 import { fromGrpcError, isEtcdReason } from './etcd-api/etcd-error.ts';
 import type { Backend, MemberChange } from './backend.ts';
 import { askMember, parseCluster } from './first-start.ts';

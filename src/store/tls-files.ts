@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import type { ClientTls } from '../host/grpc/grpc-connection.ts';
-import type { ServerTls } from '../host/grpc/grpc-server.ts';
-import type { Log } from '../host/log.ts';
+import type { ClientTls } from '../wire/grpc/grpc-connection.ts';
+import type { ServerTls } from '../wire/grpc/grpc-server.ts';
+import type { Log } from '../process/log.ts';
 
 /** Files of the key, the certificate, and the authority that must have signed the other side's; PEM. */
 export interface TlsPaths {

@@ -19,9 +19,9 @@ import { builtInKinds } from '../../src/apiserver/strategies/built-in-kinds.ts';
 import { ClusterIpAllocator } from '../../src/apiserver/strategies/cluster-ip-allocator.ts';
 import { NodePortAllocator } from '../../src/apiserver/strategies/node-port-allocator.ts';
 import { createStrategies } from '../../src/apiserver/strategies/strategies.ts';
-import { systemClock } from '../../src/host/clock.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { createKey } from '../../src/host/pki.ts';
+import { systemClock } from '../../src/process/clock.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createKey } from '../../src/pki/pki.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 const ISSUER = 'https://kubernetes.default.svc.cluster.local';

@@ -3,7 +3,7 @@ import { KindTable } from '../../src/api/kinds/kind-table.ts';
 import { KINDS } from '../../src/api/kinds/rows.ts';
 import { RequestMetrics } from '../../src/apiserver/metrics.ts';
 import { requestInfo } from '../../src/apiserver/request-info.ts';
-import { Counter, MetricRegistry } from '../../src/host/metrics.ts';
+import { Counter, MetricRegistry } from '../../src/process/metrics.ts';
 
 const KINDS_SERVED = new KindTable(KINDS);
 

@@ -4,8 +4,8 @@ import t from 'tap';
 import type { Pipeline } from '../../src/apiserver/pipeline.ts';
 import { runServer } from '../../src/apiserver/server.ts';
 import type { ServingTls } from '../../src/apiserver/serving-tls.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { createAuthority, issue } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createAuthority, issue } from '../../src/pki/pki.ts';
 
 void t.test('runServer() ends at once, though a client is in the middle of its handshake', async (t) => {
   const authority = await createAuthority('kubernetes', Date.now());

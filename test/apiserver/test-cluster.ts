@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { createAuthority, createKey, issue } from '../../src/host/pki.ts';
+import { createAuthority, createKey, issue } from '../../src/pki/pki.ts';
 import type { ApiServerOptions } from '../../src/apiserver/options.ts';
 import { startFakeEtcd } from '../fake/etcd.ts';
 import { freePort } from '../fake/free-port.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import t, { type Test } from 'tap';
 import { ApiServers } from '../../src/bootstrap/api-servers.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { type Authority, createAuthority, issue, publicKeyHash } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { type Authority, createAuthority, issue, publicKeyHash } from '../../src/pki/pki.ts';
 
 async function serve(t: Test, authority: Authority): Promise<number> {
   const { certPem, keyPem } = await issue({

@@ -22,7 +22,7 @@ import { type BoardConfig, checkBoardConfig } from '../../src/bootstrap/board-co
 import { type BoardFiles, boardFiles, keyPair } from '../../src/bootstrap/board-files.ts';
 import { announcementOf, checkClock, proveServer } from '../../src/bootstrap/discovery.ts';
 import { controlKeysOf, dnsServiceAddress } from '../../src/bootstrap/publish.ts';
-import { issue, publicKeyHash, readCertificate } from '../../src/host/pki.ts';
+import { issue, publicKeyHash, readCertificate } from '../../src/pki/pki.ts';
 
 const NOW_MS = Date.now();
 const DAY_MS = 86_400_000;

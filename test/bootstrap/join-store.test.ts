@@ -9,7 +9,7 @@ import {
   readStoreMember,
   writeStoreMember,
 } from '../../src/bootstrap/join-store.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { StoreCluster, until } from '../store/store-cluster.ts';
 
 t.setTimeout(60_000);

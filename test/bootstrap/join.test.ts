@@ -11,8 +11,8 @@ import { writeKnownServers } from '../../src/bootstrap/discovery.ts';
 import { runJoin } from '../../src/bootstrap/join.ts';
 import { createToken, formatToken } from '../../src/bootstrap/token.ts';
 import { certificateSigningRequests } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { belongsTogether, issue, publicKeyHash, signRequest } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { belongsTogether, issue, publicKeyHash, signRequest } from '../../src/pki/pki.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 
 const DAY_MS = 86_400_000;

@@ -5,7 +5,7 @@ import t from 'tap';
 import { NETWORK_SETTINGS } from '../../src/api/load-balancer.ts';
 import { runSettingsPublisher } from '../../src/bootstrap/publish-settings.ts';
 import { configMaps } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 

@@ -7,7 +7,7 @@ import { checkBoardConfig } from '../../src/bootstrap/board-config.ts';
 import { type BoardFiles, boardFiles } from '../../src/bootstrap/board-files.ts';
 import { ensureTokens, publishCluster } from '../../src/bootstrap/publish.ts';
 import { ingressClasses, secrets } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 
 const { signal } = new AbortController();

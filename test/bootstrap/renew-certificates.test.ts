@@ -7,8 +7,8 @@ import { localCertificates, renewLocalCertificates } from '../../src/bootstrap/b
 import { checkBoardConfig } from '../../src/bootstrap/board-config.ts';
 import { type BoardFiles, boardFiles, keyPair } from '../../src/bootstrap/board-files.ts';
 import { runCertificateRenewal } from '../../src/bootstrap/renew-certificates.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { readCertificate } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { readCertificate } from '../../src/pki/pki.ts';
 import { createFakeClock, type FakeClock } from '../fake/clock.ts';
 
 const MADE_MS = Date.UTC(2026, 0, 1);

@@ -8,8 +8,8 @@ import { createControlKeys, writeControlKeys } from '../../src/bootstrap/authori
 import { localCertificates, renewLocalCertificates, STORE_ACCESS } from '../../src/bootstrap/board-certificates.ts';
 import { checkBoardConfig } from '../../src/bootstrap/board-config.ts';
 import { boardFiles, keyPair } from '../../src/bootstrap/board-files.ts';
-import { GrpcChannel } from '../../src/host/grpc/grpc-channel.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { GrpcChannel } from '../../src/wire/grpc/grpc-channel.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { EtcdClient } from '../../src/store/client/etcd-client.ts';
 import { PEER } from '../../src/store/peer/peer-api.ts';
 import { runStore } from '../../src/store/run-store.ts';

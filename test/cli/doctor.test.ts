@@ -4,7 +4,7 @@ import t, { type Test } from 'tap';
 import { boardFiles } from '../../src/bootstrap/board-files.ts';
 import { boardChecks } from '../../src/cli/doctor/board-checks.ts';
 import { type Diagnosis, examine } from '../../src/cli/doctor/doctor-command.ts';
-import { createAuthority } from '../../src/host/pki.ts';
+import { createAuthority } from '../../src/pki/pki.ts';
 
 const FOUND = ['conntrack', 'nft', 'runc'].map((name) => `usr/sbin/${name}`);
 const NOW_MS = Date.parse('2026-05-01T12:00:00Z');

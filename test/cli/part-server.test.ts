@@ -11,9 +11,9 @@ import { runPartServer, type PartServerOptions } from '../../src/cli/part-server
 import type { Resource } from '../../src/client/api-client.ts';
 import { createLeaderMetrics } from '../../src/client/leader-metrics.ts';
 import { configMaps } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { collectProcessMetrics, MetricRegistry } from '../../src/host/metrics.ts';
-import { createAuthority, issue, type Authority } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { collectProcessMetrics, MetricRegistry } from '../../src/process/metrics.ts';
+import { createAuthority, issue, type Authority } from '../../src/pki/pki.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 import { freePort } from '../fake/free-port.ts';
 

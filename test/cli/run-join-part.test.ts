@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { waitForConfig } from '../../src/cli/run-join-part.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 
 void t.test('waitForConfig() says once what is wrong, and goes on when it is mended', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'bramble-config-'));

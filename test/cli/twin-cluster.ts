@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { formatYaml } from '../../src/api/yaml.ts';
 import { createHttpApiClient, type HttpApiClient } from '../../src/client/http-api-client.ts';
 import { loadKubeconfig } from '../../src/client/kubeconfig.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { createAuthority, createKey, issue, type Subject } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createAuthority, createKey, issue, type Subject } from '../../src/pki/pki.ts';
 import { freePort } from '../fake/free-port.ts';
 
 const MAIN = join(import.meta.dirname, '../../src/main.ts');

@@ -10,8 +10,8 @@ import type { ApiClient } from '../../src/client/api-client.ts';
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
 import { loadKubeconfig } from '../../src/client/kubeconfig.ts';
 import { deployments, pods } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { createAuthority, createKey, issue, type Authority, type Subject } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createAuthority, createKey, issue, type Authority, type Subject } from '../../src/pki/pki.ts';
 import { startFakeEtcd } from '../fake/etcd.ts';
 import { freePort } from '../fake/free-port.ts';
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import type { HttpApiClient } from '../../src/client/http-api-client.ts';
 import { leases } from '../../src/client/resources.ts';
-import { runTogether } from '../../src/host/run-together.ts';
+import { runTogether } from '../../src/process/run-together.ts';
 import { fakeBoards, readyNode } from '../controller/fake-boards.ts';
 import { until } from '../controller/real-cluster.ts';
 import { SCENES } from './controller-scenes.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import type { KubeObject, Node } from '../../src/api/objects.ts';
 import type { HttpApiClient } from '../../src/client/http-api-client.ts';
-import { runTogether } from '../../src/host/run-together.ts';
+import { runTogether } from '../../src/process/run-together.ts';
 import { fakeBoards, readyNode } from '../controller/fake-boards.ts';
 import { until } from '../controller/real-cluster.ts';
 import {

@@ -3,7 +3,7 @@ import { StatusError } from '../../src/api/status.ts';
 import { createEventRecorder } from '../../src/client/event-recorder.ts';
 import { EventCorrelator, type Occurrence } from '../../src/client/event-correlator.ts';
 import { coreEvents } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';
 

@@ -3,7 +3,7 @@ import type { ConfigMap } from '../../src/api/objects.ts';
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { configMaps } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createTestPki, serveApi, type ServedApi } from '../fake/api-server.ts';

@@ -4,7 +4,7 @@ import { StatusError } from '../../src/api/status.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { createInformerSet } from '../../src/client/informer-set.ts';
 import { configMaps, namespaces } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';
 

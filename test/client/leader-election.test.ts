@@ -2,7 +2,7 @@ import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
 import { runLeaderElection } from '../../src/client/leader-election.ts';
 import { leases } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient, type FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, settle, type FakeClock } from '../fake/clock.ts';
 

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createInformer } from '../../src/client/informer.ts';
 import { configMaps } from '../../src/client/resources.ts';
-import { silentLog as log } from '../../src/host/log.ts';
+import { silentLog as log } from '../../src/process/log.ts';
 import { openTwinCluster, startApiServer, startStore } from '../cli/twin-cluster.ts';
 import { until } from '../controller/real-cluster.ts';
 

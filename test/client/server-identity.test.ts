@@ -2,7 +2,7 @@ import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { Http2Connection } from '../../src/client/http2-connection.ts';
-import { createAuthority, issue } from '../../src/host/pki.ts';
+import { createAuthority, issue } from '../../src/pki/pki.ts';
 
 const LIMITS = { connectTimeoutMs: 2000, pingEveryMs: 1000, pingTimeoutMs: 1000 };
 

@@ -3,7 +3,7 @@ import { StatusError } from '../../src/api/status.ts';
 import type { ApiClient } from '../../src/client/api-client.ts';
 import { Credentials } from '../../src/client/credentials.ts';
 import { serviceAccountConfig } from '../../src/client/service-account-config.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 

@@ -10,7 +10,7 @@ import { createHttpApiClient } from '../../src/client/http-api-client.ts';
 import { Http2Connection } from '../../src/client/http2-connection.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { configMaps } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createTestPki, respond, serveApi, type ServedApi } from '../fake/api-server.ts';
 import { createFakeClock } from '../fake/clock.ts';

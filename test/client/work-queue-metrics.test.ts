@@ -1,8 +1,8 @@
 import t from 'tap';
 import { createWorkQueue } from '../../src/client/work-queue.ts';
 import { createWorkQueueMetrics } from '../../src/client/work-queue-metrics.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { MetricRegistry } from '../../src/host/metrics.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { MetricRegistry } from '../../src/process/metrics.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';
 
 // component-base/metrics/prometheus/workqueue: names and the label `name`.

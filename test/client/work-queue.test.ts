@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createWorkQueue } from '../../src/client/work-queue.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';
 
 void t.test('a key added many times is worked on once, and again when added meanwhile', async (t) => {

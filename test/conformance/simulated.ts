@@ -12,9 +12,9 @@ import { join, resolve } from 'node:path';
 import type { Test } from 'tap';
 import type { Pod } from '../../src/api/objects.ts';
 import { secrets } from '../../src/client/resources.ts';
-import { systemClock } from '../../src/host/clock.ts';
+import { systemClock } from '../../src/process/clock.ts';
 import { exec } from '../../src/host/exec.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { NodeLease } from '../../src/kubelet/node/node-lease.ts';
 import { type RealCluster, startRealCluster } from '../controller/real-cluster.ts';
 

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import t from 'tap';
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { startTestCluster } from '../apiserver/test-cluster.ts';
 import { runContract } from './api-client.contract.ts';
 

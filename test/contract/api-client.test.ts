@@ -1,5 +1,5 @@
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createTestPki, serveApi } from '../fake/api-server.ts';
 import { runContract } from './api-client.contract.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exec, execAny } from '../../src/host/exec.ts';
-import { GrpcChannel } from '../../src/host/grpc/grpc-channel.ts';
+import { GrpcChannel } from '../../src/wire/grpc/grpc-channel.ts';
 import { debianArchitecture } from '../../src/rack/base-tree.ts';
 import { ociArchive } from '../../src/rack/oci-archive.ts';
 import { BUSYBOX_IMAGE, busyboxFiles } from '../../src/rack/rack-images.ts';

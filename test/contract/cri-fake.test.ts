@@ -1,5 +1,5 @@
 import t from 'tap';
-import { systemClock } from '../../src/host/clock.ts';
+import { systemClock } from '../../src/process/clock.ts';
 import { FakeImages, FakeRuntime } from '../fake/cri.ts';
 import { hostProcess } from '../fake/cri-process.ts';
 import { BUSYBOX } from './cri-containerd.ts';

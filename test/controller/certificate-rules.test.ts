@@ -10,7 +10,7 @@ import {
   whyNotSignable,
 } from '../../src/controller/certificate-rules.ts';
 import type { CertificateSigningRequestSpec, Node } from '../../src/api/objects.ts';
-import type { SigningRequest } from '../../src/host/pki.ts';
+import type { SigningRequest } from '../../src/pki/pki.ts';
 
 function request(commonName: string, organizations: string[], rest: Partial<SigningRequest> = {}): SigningRequest {
   return {

@@ -3,9 +3,9 @@ import t from 'tap';
 import type { CertificateSigningRequest, Secret } from '../../src/api/objects.ts';
 import { createHttpApiClient, type HttpApiClient } from '../../src/client/http-api-client.ts';
 import { certificateSigningRequests, nodes, secrets } from '../../src/client/resources.ts';
-import { systemClock } from '../../src/host/clock.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { createKey, createSigningRequest, readCertificate } from '../../src/host/pki.ts';
+import { systemClock } from '../../src/process/clock.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createKey, createSigningRequest, readCertificate } from '../../src/pki/pki.ts';
 import { readyNode } from './fake-boards.ts';
 import { type RealCluster, startRealCluster, until } from './real-cluster.ts';
 

@@ -4,8 +4,8 @@ import { tokenSecret, WORKER_GROUP } from '../../src/bootstrap/publish.ts';
 import { bearerOf, createToken } from '../../src/bootstrap/token.ts';
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
 import { certificateSigningRequests, secrets } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { createKey, readCertificate } from '../../src/host/pki.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createKey, readCertificate } from '../../src/pki/pki.ts';
 import { startRealCluster, until } from './real-cluster.ts';
 
 void t.test("a worker's token is good for a Node's certificate, but not under a name that somebody has", async (t) => {

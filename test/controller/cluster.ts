@@ -4,8 +4,8 @@ import { createEventRecorder } from '../../src/client/event-recorder.ts';
 import { createInformerSet, type InformerSet } from '../../src/client/informer-set.ts';
 import { pods } from '../../src/client/resources.ts';
 import type { ControllerContext, CreateController } from '../../src/controller/controller.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { runTogether } from '../../src/host/run-together.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { runTogether } from '../../src/process/run-together.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, type FakeClock } from '../fake/clock.ts';
 

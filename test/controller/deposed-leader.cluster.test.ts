@@ -3,8 +3,8 @@ import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
 import { deployments, leases } from '../../src/client/resources.ts';
 import { runControllers } from '../../src/controller/run-controllers.ts';
-import { systemClock } from '../../src/host/clock.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { systemClock } from '../../src/process/clock.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { countingClient } from './counting-client.ts';
 import { clientAs, startRealCluster, until } from './real-cluster.ts';
 

@@ -4,8 +4,8 @@ import type { ApiClient } from '../../src/client/api-client.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { nodes, podBindings, pods } from '../../src/client/resources.ts';
 import { createWorkQueue } from '../../src/client/work-queue.ts';
-import { silentLog } from '../../src/host/log.ts';
-import { runTogether } from '../../src/host/run-together.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { runTogether } from '../../src/process/run-together.ts';
 
 /** What a test says of its boards; may be changed while they run. */
 export interface Boards {

@@ -6,7 +6,7 @@ import { createInformerSet } from '../../src/client/informer-set.ts';
 import { pods } from '../../src/client/resources.ts';
 import type { ControllerContext } from '../../src/controller/controller.ts';
 import { markPodsNotReady } from '../../src/controller/mark-pods-not-ready.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 

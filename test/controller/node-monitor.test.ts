@@ -6,7 +6,7 @@ import { NodeMonitor } from '../../src/controller/node-monitor.ts';
 import type { Informer } from '../../src/client/informer.ts';
 import { createInformerSet } from '../../src/client/informer-set.ts';
 import { nodes } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, type FakeClock } from '../fake/clock.ts';
 import { readyNode } from './fake-boards.ts';

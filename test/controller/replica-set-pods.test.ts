@@ -5,7 +5,7 @@ import { pods, replicaSets } from '../../src/client/resources.ts';
 import { selectorOf } from '../../src/api/selector.ts';
 import { OwnedPods } from '../../src/controller/owned-pods.ts';
 import { managePods } from '../../src/controller/replica-set-pods.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { startRealCluster, until } from './real-cluster.ts';
 
 /** tap gives a test 30 s unless told otherwise. */

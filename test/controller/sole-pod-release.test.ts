@@ -3,7 +3,7 @@ import type { Pod } from '../../src/api/objects.ts';
 import { SOLE_PODS_END_WITHIN } from '../../src/api/sole-pod.ts';
 import { leases, nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../src/client/resources.ts';
 import { SolePodRelease } from '../../src/controller/sole-pod-release.ts';
-import { silentLog as log } from '../../src/host/log.ts';
+import { silentLog as log } from '../../src/process/log.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 

@@ -2,7 +2,7 @@ import { createHash, createPublicKey, randomBytes, verify, type JsonWebKey, type
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { createAuthority, issue, signRequest, type Authority } from '../../src/host/pki.ts';
+import { createAuthority, issue, signRequest, type Authority } from '../../src/pki/pki.ts';
 
 /** How the fake looks at the proofs that it asked for. */
 export interface Proofs {

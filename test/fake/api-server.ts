@@ -9,7 +9,7 @@ import { KINDS } from '../../src/api/kinds/rows.ts';
 import type { KubeObject } from '../../src/api/objects.ts';
 import { badRequest, StatusError } from '../../src/api/status.ts';
 import type { ApiClient, Patch, Resource } from '../../src/client/api-client.ts';
-import { createAuthority, issue } from '../../src/host/pki.ts';
+import { createAuthority, issue } from '../../src/pki/pki.ts';
 
 /** What one request to the server looked like. */
 export interface SeenRequest {

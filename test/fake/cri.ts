@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { notFound, StatusError } from '../../src/api/status.ts';
-import type { Clock } from '../../src/host/clock.ts';
+import type { Clock } from '../../src/process/clock.ts';
 import type {
   ContainerEvent,
   ContainerFilter,

@@ -1,10 +1,10 @@
 import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as wire from '../../src/host/csi/csi-messages.ts';
-import { GrpcServer } from '../../src/host/grpc/grpc-server.ts';
-import { grpcMethod } from '../../src/host/grpc/grpc-method.ts';
-import { serveUnary } from '../../src/host/grpc/grpc-service.ts';
-import type { MessageType } from '../../src/host/protobuf.ts';
+import { GrpcServer } from '../../src/wire/grpc/grpc-server.ts';
+import { grpcMethod } from '../../src/wire/grpc/grpc-method.ts';
+import { serveUnary } from '../../src/wire/grpc/grpc-service.ts';
+import type { MessageType } from '../../src/protobuf/protobuf.ts';
 import { bindMount, mountsBelow, unmountBelow } from '../../src/host/mount.ts';
 
 /** A storage driver whose volumes are folders, as csi-driver-host-path's are. */

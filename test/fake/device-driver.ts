@@ -2,9 +2,9 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { empty, pluginInfo, registrationStatus } from '../../src/host/csi/csi-messages.ts';
 import { claimsRequest, prepareResponse, unprepareResponse } from '../../src/host/dra/dra-messages.ts';
-import { grpcMethod } from '../../src/host/grpc/grpc-method.ts';
-import { GrpcServer } from '../../src/host/grpc/grpc-server.ts';
-import { serveUnary } from '../../src/host/grpc/grpc-service.ts';
+import { grpcMethod } from '../../src/wire/grpc/grpc-method.ts';
+import { GrpcServer } from '../../src/wire/grpc/grpc-server.ts';
+import { serveUnary } from '../../src/wire/grpc/grpc-service.ts';
 
 /** A driver that gives each claim one device, named after it. */
 export interface FakeDeviceDriver {

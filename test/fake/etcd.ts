@@ -1,5 +1,5 @@
-import { GrpcServer } from '../../src/host/grpc/grpc-server.ts';
-import type { ServerTls } from '../../src/host/grpc/grpc-server.ts';
+import { GrpcServer } from '../../src/wire/grpc/grpc-server.ts';
+import type { ServerTls } from '../../src/wire/grpc/grpc-server.ts';
 import { TokenTable } from '../../src/store/auth/token-table.ts';
 import type { Backend, MemberChange, RaftStatus } from '../../src/store/backend.ts';
 import type { Change } from '../../src/store/command.ts';

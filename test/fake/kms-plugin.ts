@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { KMS } from '../../src/apiserver/encryption/kms/kms-service.ts';
 import { aesGcm, type Sealing } from '../../src/apiserver/encryption/provider.ts';
-import { GrpcError } from '../../src/host/grpc/grpc-error.ts';
-import { GrpcServer } from '../../src/host/grpc/grpc-server.ts';
-import { serveUnary } from '../../src/host/grpc/grpc-service.ts';
+import { GrpcError } from '../../src/wire/grpc/grpc-error.ts';
+import { GrpcServer } from '../../src/wire/grpc/grpc-server.ts';
+import { serveUnary } from '../../src/wire/grpc/grpc-service.ts';
 
 /** A plugin that guards keys with keys of its own, which it has in memory. */
 export interface FakeKmsPlugin {

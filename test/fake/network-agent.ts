@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Service } from '../../src/api/objects.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { endpointSlices, nodes, services } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createNft } from '../../src/host/nft.ts';
 import { runNetwork } from '../../src/network/run-network.ts';
 import { runProxy } from '../../src/proxy/run-proxy.ts';

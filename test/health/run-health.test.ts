@@ -6,7 +6,7 @@ import { createInformer } from '../../src/client/informer.ts';
 import { coreEvents, nodes } from '../../src/client/resources.ts';
 import { HealthMetrics } from '../../src/health/health-metrics.ts';
 import { runHealth } from '../../src/health/run-health.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 

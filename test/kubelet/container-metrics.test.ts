@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { PodStatus } from '../../src/api/objects.ts';
-import { MetricRegistry } from '../../src/host/metrics.ts';
+import { MetricRegistry } from '../../src/process/metrics.ts';
 import { ContainerMetrics } from '../../src/kubelet/container-metrics.ts';
 
 // Upstream's test/e2e/node/container_termination_metrics.go, and pkg/kubelet/status TestTerminatedContainersMetric.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Pod } from '../../src/api/objects.ts';
 import type { RuntimeContainer } from '../../src/host/cri/cri.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { findGarbage, removeGarbage } from '../../src/kubelet/container/container-garbage.ts';
 import { rotateIfLarge, runLogRotation } from '../../src/kubelet/container/container-logs.ts';
 import { tailLog } from '../../src/kubelet/container/log-tail.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { PodWorker } from '../../src/kubelet/pod-worker.ts';
 import type { PodActs } from '../../src/kubelet/pod-worker.ts';
 import { createFakeClock } from '../fake/clock.ts';

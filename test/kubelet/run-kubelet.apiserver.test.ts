@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { createHttpApiClient } from '../../src/client/http-api-client.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { defaultParts } from '../../src/kubelet/default-parts.ts';
 import { runKubeletWith } from '../../src/kubelet/run-kubelet.ts';
 import { startTestCluster } from '../apiserver/test-cluster.ts';

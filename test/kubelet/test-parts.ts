@@ -1,9 +1,9 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { systemClock } from '../../src/host/clock.ts';
-import type { Clock } from '../../src/host/clock.ts';
+import { systemClock } from '../../src/process/clock.ts';
+import type { Clock } from '../../src/process/clock.ts';
 import type { Images, Runtime } from '../../src/host/cri/cri.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import type { KubeletParts } from '../../src/kubelet/kubelet-parts.ts';
 import { podUid } from '../../src/kubelet/pod-identity.ts';
 import { removeVolumeDirectory } from '../../src/kubelet/volumes/volume-directory.ts';

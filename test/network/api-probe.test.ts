@@ -2,7 +2,7 @@ import type { AddressInfo } from 'node:net';
 import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
-import { createAuthority, issue } from '../../src/host/pki.ts';
+import { createAuthority, issue } from '../../src/pki/pki.ts';
 import { ApiProbe } from '../../src/network/api-probe.ts';
 
 async function until(condition: () => boolean | Promise<boolean>): Promise<void> {

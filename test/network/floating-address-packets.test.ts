@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createNetLinks } from '../../src/host/net-links.ts';
 import { runFloatingAddress } from '../../src/network/floating-address.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';

@@ -3,7 +3,7 @@ import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
 import type { Lease } from '../../src/api/objects.ts';
 import { leases } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import type { NetLinks } from '../../src/host/net-links.ts';
 import { runFloatingAddress } from '../../src/network/floating-address.ts';
 import { createFakeApiClient, type FakeApiClient } from '../fake/api-client.ts';

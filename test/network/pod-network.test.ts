@@ -8,7 +8,7 @@ import t from 'tap';
 import type { Node } from '../../src/api/objects.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { nodes } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createIptables } from '../../src/host/iptables.ts';
 import { createNetLinks } from '../../src/host/net-links.ts';
 import { createVxlan } from '../../src/host/net-vxlan.ts';

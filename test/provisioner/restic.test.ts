@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { createHttpServer } from '../../src/host/http.ts';
+import { createHttpServer } from '../../src/wire/http.ts';
 import { answer } from '../../src/provisioner/copy-server.ts';
 import { listCopies, makeCopy, readCopy, type Repository, tidyCopies } from '../../src/provisioner/restic.ts';
 

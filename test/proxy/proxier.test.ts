@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { EndpointSlice, Service } from '../../src/api/objects.ts';
 import type { Conntrack, Flow } from '../../src/host/conntrack.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { healthAnswer } from '../../src/proxy/health-server.ts';
 import { Proxier } from '../../src/proxy/proxier.ts';
 import type { ServiceHealth } from '../../src/proxy/service-health.ts';

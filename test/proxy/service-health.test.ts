@@ -1,5 +1,5 @@
 import t from 'tap';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { countLocalReady } from '../../src/proxy/endpoint-choice.ts';
 import { ServiceHealthServers } from '../../src/proxy/service-health.ts';
 import { freePort } from '../fake/free-port.ts';

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { issue, readCertificate } from '../../src/host/pki.ts';
+import { issue, readCertificate } from '../../src/pki/pki.ts';
 import { boardPaths } from '../../src/rack/rack-paths.ts';
 import type { Rack } from './harness.ts';
 

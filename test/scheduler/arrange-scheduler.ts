@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import type { Pod } from '../../src/api/objects.ts';
 import { coreEvents, pods } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { runScheduler } from '../../src/scheduler/run-scheduler.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';

@@ -9,7 +9,7 @@ import {
   resourceSlices,
 } from '../../src/client/resources.ts';
 import { createResourceClaimController } from '../../src/controller/resource-claim.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { runScheduler } from '../../src/scheduler/run-scheduler.ts';
 import { startCluster } from '../controller/cluster.ts';
 import { node, pod } from './arrange.ts';

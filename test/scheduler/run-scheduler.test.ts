@@ -1,8 +1,8 @@
-import { MetricRegistry } from '../../src/host/metrics.ts';
+import { MetricRegistry } from '../../src/process/metrics.ts';
 import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
 import { coreEvents, nodes, podDisruptionBudgets, pods, replicaSets, services } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { runScheduler } from '../../src/scheduler/run-scheduler.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';

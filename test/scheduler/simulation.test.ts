@@ -1,7 +1,7 @@
 import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
 import { nodes, pods } from '../../src/client/resources.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { runScheduler } from '../../src/scheduler/run-scheduler.ts';
 import { createFakeApiClient, type FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, settle } from '../fake/clock.ts';

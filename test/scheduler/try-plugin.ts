@@ -13,7 +13,7 @@ import type {
   StorageClass,
 } from '../../src/api/objects.ts';
 import type { Selector } from '../../src/api/selector.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import { createEventRecorder } from '../../src/client/event-recorder.ts';
 import { SchedulerCache } from '../../src/scheduler/cache.ts';
 import { deviceView } from '../../src/scheduler/devices/device-view.ts';

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { createLog } from '../../src/host/log.ts';
+import { createLog } from '../../src/process/log.ts';
 import { simulate } from './store/simulation.ts';
 
 // node test/sim/store.sim.ts --seed 1 --seeds 100            the seeds 1 to 100

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Environment } from '../../src/host/environment.ts';
-import { createLog } from '../../src/host/log.ts';
+import { createLog } from '../../src/process/log.ts';
 import { createMessage, type Message } from '../../src/raft/message.ts';
 import { campaignTurnMs } from '../../src/store/campaign-turn.ts';
 import { LogStorage } from '../../src/store/log-storage.ts';

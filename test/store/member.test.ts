@@ -1,6 +1,6 @@
 import t from 'tap';
 import { systemEnvironment } from '../../src/host/environment.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { silentLog } from '../../src/process/log.ts';
 import type { Change } from '../../src/store/command.ts';
 import { isEtcdReason } from '../../src/store/etcd-api/etcd-error.ts';
 import { Member } from '../../src/store/member.ts';

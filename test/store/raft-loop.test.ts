@@ -1,6 +1,6 @@
 import t from 'tap';
 import { type Environment, systemEnvironment } from '../../src/host/environment.ts';
-import { createLog } from '../../src/host/log.ts';
+import { createLog } from '../../src/process/log.ts';
 import type { Message } from '../../src/raft/message.ts';
 import { createMessage } from '../../src/raft/message.ts';
 import { LogStorage } from '../../src/store/log-storage.ts';

@@ -1,4 +1,4 @@
-import { createLog } from '../../src/host/log.ts';
+import { createLog } from '../../src/process/log.ts';
 import { runStore } from '../../src/store/run-store.ts';
 import type { StoreOptions } from '../../src/store/run-store.ts';
 

@@ -2,7 +2,7 @@ import { errorText } from '../../api/error-text.ts';
 import type { CertificateSigningRequest } from '../../api/objects.ts';
 import { forbidden } from '../../api/status.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
-import { readSigningRequest } from '../../host/pki.ts';
+import { readSigningRequest } from '../../pki/pki.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
 

@@ -3,7 +3,7 @@ import type { Pod, ResourceQuota, UnknownObject } from '../../api/objects.ts';
 import { compareQuantity } from '../../api/quantity.ts';
 import { addUsage, countedBy, pickUsage, quotaMatches, unsaid, type Usage, usageOf } from '../../api/quota-usage.ts';
 import { forbidden, ignoring } from '../../api/status.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
 
 /** Kinds that are asked and not kept, or that count themselves. */

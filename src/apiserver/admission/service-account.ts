@@ -3,7 +3,7 @@ import { qualifiedResource } from '../../api/kinds/kind.ts';
 import { generateName } from '../registry/object-meta.ts';
 import type { Container, Pod, ServiceAccount, Volume } from '../../api/objects.ts';
 import { forbidden, isReason } from '../../api/status.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import { POD_TOKEN_SECONDS } from '../authentication/token-claims.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
 

@@ -1,7 +1,7 @@
 import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
 import { StatusError } from '../../api/status.ts';
-import { dialError } from '../../host/dial-error.ts';
-import { httpsRequest } from '../../host/http.ts';
+import { dialError } from '../../wire/dial-error.ts';
+import { httpsRequest } from '../../wire/http.ts';
 import type { UserInfo } from '../authentication/authenticator.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { trustIn } from '../webhook/ca-bundle.ts';

@@ -1,7 +1,7 @@
 import type { APIService } from '../../api/objects.ts';
 import { ignoring } from '../../api/status.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import { groupVersions } from '../discovery/resource-list.ts';
 import type { Registry } from '../registry/registry.ts';
 import { API_SERVICES } from './api-services.ts';

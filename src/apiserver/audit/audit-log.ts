@@ -1,7 +1,7 @@
 import { appendFile, chmod, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 
 /** Where events go; the names are those of kube-apiserver's flags (--audit-log-…). */
 export interface AuditLogOptions {

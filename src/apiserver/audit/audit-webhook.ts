@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import { WebhookClient, type WebhookIdentity } from '../webhook/webhook-client.ts';
 
 /** A server that collects events; the names are those of kube-apiserver's flags (--audit-webhook-…). */

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../api/decode-text.ts';
-import { systemClock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
-import type { Runnable } from '../../host/run-together.ts';
+import { systemClock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
+import type { Runnable } from '../../process/run-together.ts';
 import type { ApiServerOptions } from '../options.ts';
 import { AuditLog } from './audit-log.ts';
 import { AuditWebhook } from './audit-webhook.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../api/decode-text.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import { followFile } from '../follow-file.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
 import { type JwtIssuer, parseAuthentication } from './oidc/configuration.ts';

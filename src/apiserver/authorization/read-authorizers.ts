@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText } from '../../api/decode-text.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import { followFile } from '../follow-file.ts';
 import { parseAbac } from './abac-authorizer.ts';
 import { type AuthorizerSetting, parseAuthorization, type ReadServer } from './configuration.ts';

@@ -1,5 +1,5 @@
 import { type CustomResourceDefinition, defaultDefinition } from '../../api/custom/definition.ts';
-import { unlessAborted } from '../../host/until-aborted.ts';
+import { unlessAborted } from '../../process/until-aborted.ts';
 import { freshCache } from '../registry/list-objects.ts';
 import type { Registry } from '../registry/registry.ts';
 import { WebhookClient } from '../webhook/webhook-client.ts';

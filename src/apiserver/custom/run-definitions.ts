@@ -9,8 +9,8 @@ import { acceptNames, withCondition } from '../../api/custom/names.ts';
 import type { KubeObject } from '../../api/objects.ts';
 import { ignoring } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { DEFINITIONS } from './definitions.ts';
 

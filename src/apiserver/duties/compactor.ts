@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import { COMPARE_RESULT, COMPARE_TARGET } from '../../store/etcd-api/kv.ts';
 import { operation, rangeOf } from '../storage/etcd-request.ts';

@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Storage } from '../storage/storage.ts';
 import { publishApiServers } from './kubernetes-service.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import type { Log } from '../../host/log.ts';
-import type { Runnable } from '../../host/run-together.ts';
+import type { Log } from '../../process/log.ts';
+import type { Runnable } from '../../process/run-together.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import { followFile } from '../follow-file.ts';
 import type { HealthCheck } from '../health.ts';

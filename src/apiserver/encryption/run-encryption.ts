@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import { revisionIs, EMPTY_PUT, operation } from '../storage/etcd-request.ts';
 import { prefixEnd } from '../storage/storage.ts';

@@ -1,8 +1,8 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/objects.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { AUTO_UPDATE, FLOW_SCHEMAS, MANDATORY, PRIORITY_LEVELS } from './default-objects.ts';
 import { LEVELS, SCHEMAS } from './flow-control.ts';

@@ -1,4 +1,4 @@
-import { field, message, repeated, type Field, type MessageType } from '../../host/protobuf.ts';
+import { field, message, repeated, type Field, type MessageType } from '../../protobuf/protobuf.ts';
 import type { Definition, Property } from '../../api/schema/definition.ts';
 import type { DocumentV2, OperationV2, ParameterV2, PathItemV2 } from './document-v2.ts';
 

@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { KindChange } from '../../api/kinds/kind-table.ts';
 import type { DeleteOptions, KubeObject, UnknownObject } from '../../api/objects.ts';
 import { StatusError } from '../../api/status.ts';

@@ -1,6 +1,6 @@
 import { errorText } from '../../api/error-text.ts';
 import { StatusError } from '../../api/status.ts';
-import { endOfTurn } from '../../host/end-of-turn.ts';
+import { endOfTurn } from '../../process/end-of-turn.ts';
 import { EVENT_TYPE, type KeyValue } from '../../store/etcd-api/key-value.ts';
 import type { RequestOp } from '../../store/etcd-api/kv.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';

@@ -1,5 +1,5 @@
-import { endOfTurn } from '../../host/end-of-turn.ts';
-import { unlessAborted } from '../../host/until-aborted.ts';
+import { endOfTurn } from '../../process/end-of-turn.ts';
+import { unlessAborted } from '../../process/until-aborted.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import type { KeyValue } from '../../store/etcd-api/key-value.ts';
 import { operation, rangeOf } from './etcd-request.ts';

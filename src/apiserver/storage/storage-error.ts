@@ -1,4 +1,4 @@
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
 import { EtcdError } from '../../store/etcd-api/etcd-error.ts';
 import { expired, StatusError } from '../../api/status.ts';
 

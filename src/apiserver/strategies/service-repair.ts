@@ -1,6 +1,6 @@
 import type { Service } from '../../api/objects.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Holder } from './cluster-ip-allocator.ts';
 import type { ServiceAllocators } from './service-allocation.ts';

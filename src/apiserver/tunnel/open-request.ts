@@ -1,6 +1,6 @@
 import type { ClientRequest, OutgoingHttpHeaders } from 'node:http';
-import { httpRequest, httpsRequest } from '../../host/http.ts';
-import { LENIENT, mendAnswer } from '../../host/lenient-answer.ts';
+import { httpRequest, httpsRequest } from '../../wire/http.ts';
+import { LENIENT, mendAnswer } from '../../wire/lenient-answer.ts';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { Target } from './target.ts';
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { once } from 'node:events';
 import { badRequest } from '../../api/status.ts';
-import { acceptWebSocket, isWebSocket, offeredProtocols } from '../../host/accept-websocket.ts';
+import { acceptWebSocket, isWebSocket, offeredProtocols } from '../../wire/accept-websocket.ts';
 import type { ConnectTransport } from '../connect.ts';
 
 type Upgrade = Extract<ConnectTransport, { type: 'upgrade' }>;

@@ -2,7 +2,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { StatusError } from '../../api/status.ts';
-import { passBytes } from '../../host/pass-bytes.ts';
+import { passBytes } from '../../wire/pass-bytes.ts';
 
 interface Client {
   readonly socket: Duplex;

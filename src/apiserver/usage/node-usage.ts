@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { type KubeletTls, openRequest } from '../tunnel/open-request.ts';
 import { openText } from '../tunnel/pass-exchange.ts';

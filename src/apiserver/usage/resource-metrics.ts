@@ -3,7 +3,7 @@ import type { Node, ObjectMeta, Pod } from '../../api/objects.ts';
 import { matchesLabels, parseFieldSelector, type Selector } from '../../api/selector.ts';
 import { isReason, notFound } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { AggregatedVersion, OwnVersion } from '../aggregation/aggregator.ts';
 import type { ResourceDiscovery } from '../aggregation/remote-documents.ts';
 import type { Exchange } from '../exchange.ts';

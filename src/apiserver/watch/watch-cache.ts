@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import { isReason, StatusError } from '../../api/status.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import type { Storage, StorageBatch, StorageEvent, StorageWatch } from '../storage/storage.ts';

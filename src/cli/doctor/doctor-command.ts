@@ -7,7 +7,7 @@ import { errorText } from '../../api/error-text.ts';
 import { boardFiles } from '../../bootstrap/board-files.ts';
 import { nodes } from '../../client/resources.ts';
 import { execAny } from '../../host/exec.ts';
-import { silentLog } from '../../host/log.ts';
+import { silentLog } from '../../process/log.ts';
 import { openBoard } from '../board.ts';
 import { nodeClient, openApiServers } from '../node-client.ts';
 import { boardChecks, type Check, type Patient } from './board-checks.ts';

@@ -8,7 +8,7 @@ import { type BoardFiles, boardFiles } from '../../bootstrap/board-files.ts';
 import { proveServer } from '../../bootstrap/discovery.ts';
 import { formatToken } from '../../bootstrap/token.ts';
 import { readFileIfThere, writeFileAtomic } from '../../host/file.ts';
-import { publicKeyHash } from '../../host/pki.ts';
+import { publicKeyHash } from '../../pki/pki.ts';
 import { adminKubeconfig } from '../kubeconfig.ts';
 import type { ShelfFile } from '../shelf/shelf-file.ts';
 

@@ -1,10 +1,10 @@
 import { StatusError } from '../../api/status.ts';
 import type { Reason } from '../../api/status.ts';
-import { GrpcError } from '../grpc/grpc-error.ts';
-import type { GrpcCode } from '../grpc/grpc-error.ts';
-import type { GrpcChannel } from '../grpc/grpc-channel.ts';
-import { grpcMethod } from '../grpc/grpc-method.ts';
-import type { MessageType } from '../protobuf.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
+import type { GrpcCode } from '../../wire/grpc/grpc-error.ts';
+import type { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 
 /** How calls to the container runtime are made and how their failures read. */
 

@@ -1,4 +1,4 @@
-import { field, map, message, repeated } from '../protobuf.ts';
+import { field, map, message, repeated } from '../../protobuf/protobuf.ts';
 
 /**
  * What sandboxes and containers are made from, in the words and enum numbers of CRI v1 (cri-api

@@ -4,9 +4,9 @@ import { imageSpecMessage, int64ValueMessage, sandboxConfigMessage } from './cri
 import type { ImageSpec, Int64Value, SandboxConfig } from './cri-config.ts';
 import { empty } from './cri-messages.ts';
 import { filesystemMessage, readUint } from './cri-stats.ts';
-import type { GrpcChannel } from '../grpc/grpc-channel.ts';
-import { field, message, repeated } from '../protobuf.ts';
-import type { MessageType } from '../protobuf.ts';
+import type { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import { field, message, repeated } from '../../protobuf/protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 
 interface WireImage {
   id: string;

@@ -17,7 +17,7 @@ import type {
   SandboxConfig,
   SandboxMetadata,
 } from './cri-config.ts';
-import { field, map, message, repeated } from '../protobuf.ts';
+import { field, map, message, repeated } from '../../protobuf/protobuf.ts';
 
 /** Requests and answers of the RuntimeService (cri-api pkg/apis/runtime/v1/api.proto): only the fields we use. */
 

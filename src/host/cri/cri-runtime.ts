@@ -18,9 +18,9 @@ import type { ContainerConfig, LinuxResources, SandboxConfig } from './cri-confi
 import * as wire from './cri-messages.ts';
 import { readContainer, readContainerStatus, readEvent, readSandbox, readSandboxStatus } from './cri-read.ts';
 import * as stats from './cri-stats.ts';
-import type { GrpcChannel } from '../grpc/grpc-channel.ts';
-import { grpcMethod } from '../grpc/grpc-method.ts';
-import type { MessageType } from '../protobuf.ts';
+import type { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 
 /** A sandbox may wait for CNI and for the pause image: upstream gives it twice the usual time. */
 const SANDBOX_TIMEOUT_MS = 2 * RUNTIME_TIMEOUT_MS;

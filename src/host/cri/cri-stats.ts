@@ -1,7 +1,7 @@
 import type { ContainerStats, InterfaceStats, SandboxStats, UsageStats } from './cri.ts';
 import { containerMetadataMessage, sandboxMetadataMessage } from './cri-config.ts';
 import type { SandboxMetadata } from './cri-config.ts';
-import { field, map, message, repeated } from '../protobuf.ts';
+import { field, map, message, repeated } from '../../protobuf/protobuf.ts';
 
 /** Stats messages of CRI v1 and how they are read. */
 

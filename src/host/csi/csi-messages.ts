@@ -1,4 +1,4 @@
-import { field, map, message, optional, repeated } from '../protobuf.ts';
+import { field, map, message, optional, repeated } from '../../protobuf/protobuf.ts';
 
 /** Messages of the Container Storage Interface's node service (csi.proto, v1) and of plugin registration: only the fields we use. */
 

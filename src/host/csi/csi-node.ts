@@ -1,7 +1,7 @@
 import { criError } from '../cri/cri-call.ts';
-import { GrpcChannel } from '../grpc/grpc-channel.ts';
-import { grpcMethod } from '../grpc/grpc-method.ts';
-import type { MessageType } from '../protobuf.ts';
+import { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 import * as wire from './csi-messages.ts';
 
 /** What a driver can do on a node beyond publishing volumes (csi.proto, NodeServiceCapability). */

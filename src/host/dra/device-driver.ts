@@ -1,6 +1,6 @@
 import { criError } from '../cri/cri-call.ts';
-import { GrpcChannel } from '../grpc/grpc-channel.ts';
-import { grpcMethod } from '../grpc/grpc-method.ts';
+import { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
 import { claimsRequest, prepareResponse, unprepareResponse, type WireClaim, type WireDevice } from './dra-messages.ts';
 
 /** A driver of devices on this board. Both calls may be made again for the same claims. */

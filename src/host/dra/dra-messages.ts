@@ -1,4 +1,4 @@
-import { field, map, message, repeated } from '../protobuf.ts';
+import { field, map, message, repeated } from '../../protobuf/protobuf.ts';
 
 /** Messages by which a kubelet asks drivers for devices (k8s.io/kubelet pkg/apis/dra/v1): only the fields we use. */
 

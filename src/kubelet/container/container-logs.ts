@@ -3,9 +3,9 @@ import { readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Runtime, RuntimeContainer } from '../../host/cri/cri.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import { restoreSpecs } from '../runtime/cri-labels.ts';
 import { containerLogPath, podLogDir } from '../kubelet-paths.ts';
 

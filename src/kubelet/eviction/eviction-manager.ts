@@ -1,8 +1,8 @@
 import type { Pod } from '../../api/objects.ts';
 import { qosClass } from '../../api/qos-class.ts';
 import { isTolerated } from '../../api/toleration.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { NodeEvent } from '../node/node-events.ts';
 import { describePod, isStaticPod, podUid } from '../pod-identity.ts';
 import type { PodEnd } from '../pod-worker.ts';

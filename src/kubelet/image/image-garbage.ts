@@ -1,6 +1,6 @@
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Images, Runtime, RuntimeImage } from '../../host/cri/cri.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import { formatBytes } from '../../api/quantity.ts';
 import type { NodeEvent } from '../node/node-events.ts';
 

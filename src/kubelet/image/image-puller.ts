@@ -1,9 +1,9 @@
 import { errorText } from '../../api/error-text.ts';
 import type { Container, Pod, Secret } from '../../api/objects.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Images, RuntimeImage } from '../../host/cri/cri.ts';
 import type { SandboxConfig } from '../../host/cri/cri-config.ts';
-import { unlessAborted } from '../../host/until-aborted.ts';
+import { unlessAborted } from '../../process/until-aborted.ts';
 import { goMilliseconds } from '../go-duration.ts';
 import { GoBackoff } from '../go-backoff.ts';
 import { defaultPullPolicy, withDefaultTag } from '../../api/image-name.ts';

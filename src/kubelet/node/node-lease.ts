@@ -4,9 +4,9 @@ import { isReason } from '../../api/status.ts';
 import { rfc3339Micro } from '../../api/time.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { leases } from '../../client/resources.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
-import { unlessAborted } from '../../host/until-aborted.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
+import { unlessAborted } from '../../process/until-aborted.ts';
 
 interface NodeLeaseOptions {
   readonly client: ApiClient;

@@ -1,7 +1,7 @@
 import type { Node } from '../../api/objects.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 
 interface PodCidrOptions {
   readonly runtime: Runtime;

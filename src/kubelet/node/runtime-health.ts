@@ -1,7 +1,7 @@
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
-import type { Log } from '../../host/log.ts';
-import { unlessAborted } from '../../host/until-aborted.ts';
+import type { Log } from '../../process/log.ts';
+import { unlessAborted } from '../../process/until-aborted.ts';
 import { runtimeProblems } from './node-object.ts';
 
 interface RuntimeHealthOptions {

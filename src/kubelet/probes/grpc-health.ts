@@ -1,7 +1,7 @@
-import { GrpcChannel } from '../../host/grpc/grpc-channel.ts';
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
-import { grpcMethod } from '../../host/grpc/grpc-method.ts';
-import { field, message } from '../../host/protobuf.ts';
+import { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import { field, message } from '../../protobuf/protobuf.ts';
 
 /** grpc.health.v1: what a gRPC probe asks (KEP-2727; grpc.io, "GRPC Health Checking Protocol"). */
 

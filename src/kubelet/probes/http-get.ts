@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
-import { httpRequest, httpsRequest } from '../../host/http.ts';
-import { LENIENT, mendAnswer } from '../../host/lenient-answer.ts';
-import { dialError } from '../../host/dial-error.ts';
+import { httpRequest, httpsRequest } from '../../wire/http.ts';
+import { LENIENT, mendAnswer } from '../../wire/lenient-answer.ts';
+import { dialError } from '../../wire/dial-error.ts';
 import type { Container, HTTPGetAction } from '../../api/objects.ts';
 
 /** Longest part kept of a container's answer, by HTTP or on its output (upstream's maxRespBodyLength, maxReadLength). */

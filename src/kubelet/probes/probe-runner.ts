@@ -1,4 +1,4 @@
-import { untilAborted } from '../../host/until-aborted.ts';
+import { untilAborted } from '../../process/until-aborted.ts';
 import type { Container, Pod, Probe } from '../../api/objects.ts';
 import { isSidecar } from '../pod-identity.ts';
 import { ProbeWorker } from './probe-worker.ts';

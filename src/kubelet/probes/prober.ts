@@ -1,5 +1,5 @@
 import type { LifecycleHandler, Pod, PodStatus } from '../../api/objects.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { ProbeCounts } from './probe-counts.ts';
 import type { EventSink } from '../pod-events.ts';
 

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { dialError } from '../../host/dial-error.ts';
+import { dialError } from '../../wire/dial-error.ts';
 import { errorText } from '../../api/error-text.ts';
 import type { Container, Probe } from '../../api/objects.ts';
 import { checkGrpcHealth } from './grpc-health.ts';

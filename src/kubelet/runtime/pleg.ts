@@ -1,7 +1,7 @@
 import { isReason } from '../../api/status.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import { POD_UID } from './cri-labels.ts';
 
 interface PlegOptions {

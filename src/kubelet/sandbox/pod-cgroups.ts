@@ -5,7 +5,7 @@ import type { Pod } from '../../api/objects.ts';
 import { podRequests } from '../../api/pod-requests.ts';
 import { qosClass } from '../../api/qos-class.ts';
 import { memoryLimit, neededBytes } from '../../host/board-cgroup.ts';
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import { cpuShares, cpuWeight, PERIOD_US, podLimits } from '../container/container-resources.ts';
 import type { PodLimits } from '../container/container-resources.ts';
 import { cgroupParent, podCgroupPath, qosCgroupPath } from './pod-cgroup-name.ts';

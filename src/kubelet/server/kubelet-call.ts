@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { StatusError } from '../../api/status.ts';
-import type { Upgrade } from '../../host/accept-websocket.ts';
+import type { Upgrade } from '../../wire/accept-websocket.ts';
 import type { KubeletView } from './kubelet-server.ts';
 
 /** One request to the kubelet, let in. */

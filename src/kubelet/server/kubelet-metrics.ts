@@ -1,4 +1,4 @@
-import { collectProcessMetrics, Counter, Gauge, MetricRegistry } from '../../host/metrics.ts';
+import { collectProcessMetrics, Counter, Gauge, MetricRegistry } from '../../process/metrics.ts';
 import { KUBELET_VERSION } from '../node/node-object.ts';
 import type { KubeletView } from './kubelet-server.ts';
 

@@ -1,7 +1,7 @@
 import { dialStream } from './dial-stream.ts';
 import type { Dialled } from './dial-stream.ts';
-import type { Upgrade } from '../../host/accept-websocket.ts';
-import { passBytes } from '../../host/pass-bytes.ts';
+import type { Upgrade } from '../../wire/accept-websocket.ts';
+import { passBytes } from '../../wire/pass-bytes.ts';
 import type { KubeletCall } from './kubelet-call.ts';
 
 /** Headers that are between the client and us. */

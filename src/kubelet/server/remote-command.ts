@@ -1,8 +1,8 @@
 import { StatusError } from '../../api/status.ts';
 import type { StreamChoice } from '../../host/cri/cri.ts';
-import { SpdyConnection } from '../../host/spdy/spdy-connection.ts';
-import type { SpdyListener } from '../../host/spdy/spdy-connection.ts';
-import type { AcceptedWebSocket } from '../../host/accept-websocket.ts';
+import { SpdyConnection } from '../../wire/spdy/spdy-connection.ts';
+import type { SpdyListener } from '../../wire/spdy/spdy-connection.ts';
+import type { AcceptedWebSocket } from '../../wire/accept-websocket.ts';
 import { CHANNEL, decodeMessage, encodeMessage } from './channel-protocol.ts';
 import type { ChannelProtocol } from './channel-protocol.ts';
 import type { Dialled } from './dial-stream.ts';

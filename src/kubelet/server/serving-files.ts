@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { Clock } from '../../host/clock.ts';
-import { checkContext, type ServingContext } from '../../host/https-server.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import { checkContext, type ServingContext } from '../../wire/https-server.ts';
+import type { Log } from '../../process/log.ts';
 import type { KubeletServerOptions } from '../kubelet-options.ts';
 
 type ServingFiles = Pick<KubeletServerOptions, 'certFile' | 'keyFile' | 'clientCaFile'>;

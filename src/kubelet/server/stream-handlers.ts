@@ -1,12 +1,12 @@
 import { badRequest, isReason, StatusError } from '../../api/status.ts';
 import type { StreamChoice } from '../../host/cri/cri.ts';
-import { acceptByteStream, acceptWebSocket, isWebSocket, offeredProtocols } from '../../host/accept-websocket.ts';
-import { keepAlive, passBytes } from '../../host/pass-bytes.ts';
+import { acceptByteStream, acceptWebSocket, isWebSocket, offeredProtocols } from '../../wire/accept-websocket.ts';
+import { keepAlive, passBytes } from '../../wire/pass-bytes.ts';
 import { chooseProtocol } from './channel-protocol.ts';
 import { checkContainer, podOf } from './container-logs.ts';
 import { dialStream } from './dial-stream.ts';
 import type { Handler, KubeletCall, UpgradeHandler } from './kubelet-call.ts';
-import type { Upgrade } from '../../host/accept-websocket.ts';
+import type { Upgrade } from '../../wire/accept-websocket.ts';
 import { sendText } from './kubelet-call.ts';
 import { passStream } from './pass-stream.ts';
 import { bridgeRemoteCommand, SPDY_HEADERS } from './remote-command.ts';

@@ -3,7 +3,7 @@ import { errorText } from '../../api/error-text.ts';
 import type { Pod, Volume } from '../../api/objects.ts';
 import { StatusError } from '../../api/status.ts';
 import { mountsBelow } from '../../host/mount.ts';
-import { runTogether } from '../../host/run-together.ts';
+import { runTogether } from '../../process/run-together.ts';
 import { ClaimUsageReader } from './claim-usage.ts';
 import { claimPlugin } from './claim-volume.ts';
 import { CsiDrivers } from './csi/csi-drivers.ts';

@@ -8,8 +8,8 @@ import type {
   Volume,
 } from '../../api/objects.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import type { DeviceDrivers } from '../devices/device-drivers.ts';
 import type { ClaimUsage } from './claim-usage.ts';
 

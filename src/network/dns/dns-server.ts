@@ -1,8 +1,8 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
-import type { Log } from '../../host/log.ts';
-import { untilAborted } from '../../host/until-aborted.ts';
+import type { Log } from '../../process/log.ts';
+import { untilAborted } from '../../process/until-aborted.ts';
 import type { Answerer } from './answerer.ts';
 
 export interface DnsServerOptions {

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import { AnswerCache } from './answer-cache.ts';
 import { answerTo, layoutOf, withId, type Layout } from './wire.ts';
 

@@ -13,10 +13,10 @@ import {
   secrets,
   services,
 } from '../../client/resources.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
-import { runTogether } from '../../host/run-together.ts';
-import { Doorbell } from '../../host/doorbell.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
+import { runTogether } from '../../process/run-together.ts';
+import { Doorbell } from '../../process/doorbell.ts';
 import { publishSlice } from '../publish-slice.ts';
 import { readAcmeSettings } from './acme/acme-settings.ts';
 import { CertificateKeeper } from './acme/certificate-keeper.ts';

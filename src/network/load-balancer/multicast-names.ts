@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
-import type { Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
-import { untilAborted } from '../../host/until-aborted.ts';
+import type { Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
+import { untilAborted } from '../../process/until-aborted.ts';
 import { askedNames, encodeNames } from '../dns/packet.ts';
 
 export interface MulticastNamesOptions {

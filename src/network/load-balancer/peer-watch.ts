@@ -1,5 +1,5 @@
-import type { Clock } from '../../host/clock.ts';
-import { probeTcp, type ProbeResult } from '../../host/tcp-probe.ts';
+import type { Clock } from '../../process/clock.ts';
+import { probeTcp, type ProbeResult } from '../../wire/tcp-probe.ts';
 
 export interface PeerWatchOptions {
   readonly port: number;

@@ -3,14 +3,14 @@ import type { EndpointSlice, Namespace, NetworkPolicy, Pod } from '../../api/obj
 import type { ApiClient } from '../../client/api-client.ts';
 import { createInformer, type Informer } from '../../client/informer.ts';
 import { namespaces, networkPolicies, pods } from '../../client/resources.ts';
-import { systemClock, type Clock } from '../../host/clock.ts';
-import type { Log } from '../../host/log.ts';
+import { systemClock, type Clock } from '../../process/clock.ts';
+import type { Log } from '../../process/log.ts';
 import { createNft, type Nft } from '../../host/nft.ts';
-import { runTogether } from '../../host/run-together.ts';
+import { runTogether } from '../../process/run-together.ts';
 import { TableCommands } from '../../nft/command.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import type { Fragment } from '../../nft/table.ts';
-import { Doorbell } from '../../host/doorbell.ts';
+import { Doorbell } from '../../process/doorbell.ts';
 import { INGRESS_SERVICE } from '../ingress/publish-ingress.ts';
 import { planPolicies, type PolicyPod } from './policy-plan.ts';
 import { policyTable } from './policy-table.ts';

@@ -1,4 +1,4 @@
-import { field, message, optional } from '../../host/protobuf.ts';
+import { field, message, optional } from '../../protobuf/protobuf.ts';
 import {
   authGrantRequest,
   authNameRequest,

@@ -1,4 +1,4 @@
-import { field, message, repeated } from '../../host/protobuf.ts';
+import { field, message, repeated } from '../../protobuf/protobuf.ts';
 import { permission, PERMISSION, userOptions } from '../etcd-api/auth.ts';
 import type {
   AuthGrantRequest,

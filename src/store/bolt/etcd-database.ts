@@ -1,4 +1,4 @@
-import { field, message } from '../../host/protobuf.ts';
+import { field, message } from '../../protobuf/protobuf.ts';
 import { role, user } from '../auth/auth-store.ts';
 import type { StoredAuth } from '../auth/auth-store.ts';
 import { keyValue } from '../etcd-api/key-value.ts';

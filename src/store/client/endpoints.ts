@@ -1,6 +1,6 @@
-import { GrpcChannel } from '../../host/grpc/grpc-channel.ts';
-import type { ClientTls } from '../../host/grpc/grpc-connection.ts';
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
+import { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import type { ClientTls } from '../../wire/grpc/grpc-connection.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
 import { EtcdError, fromGrpcError } from '../etcd-api/etcd-error.ts';
 import { KV } from '../etcd-api/kv.ts';
 

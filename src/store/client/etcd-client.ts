@@ -1,5 +1,5 @@
-import type { CallOptions } from '../../host/grpc/grpc-client-call.ts';
-import type { GrpcMethod } from '../../host/grpc/grpc-method.ts';
+import type { CallOptions } from '../../wire/grpc/grpc-client-call.ts';
+import type { GrpcMethod } from '../../wire/grpc/grpc-method.ts';
 import { CLUSTER } from '../etcd-api/cluster.ts';
 import type { Member, MemberAddRequest, MemberAddResponse } from '../etcd-api/cluster.ts';
 import { fromGrpcError } from '../etcd-api/etcd-error.ts';

@@ -1,5 +1,5 @@
-import type { BidiCall } from '../../host/grpc/grpc-channel.ts';
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
+import type { BidiCall } from '../../wire/grpc/grpc-channel.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
 import { EtcdError, fromGrpcError } from '../etcd-api/etcd-error.ts';
 import type { WatchEvent } from '../etcd-api/key-value.ts';
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../etcd-api/watch.ts';

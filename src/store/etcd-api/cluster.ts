@@ -1,6 +1,6 @@
-import { field, message, present, repeated } from '../../host/protobuf.ts';
-import type { MessageType } from '../../host/protobuf.ts';
-import { grpcMethod } from '../../host/grpc/grpc-method.ts';
+import { field, message, present, repeated } from '../../protobuf/protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
 import { responseHeader } from './response-header.ts';
 import type { ResponseHeader } from './response-header.ts';
 

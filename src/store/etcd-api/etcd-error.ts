@@ -1,5 +1,5 @@
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
-import type { GrpcCode } from '../../host/grpc/grpc-error.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
+import type { GrpcCode } from '../../wire/grpc/grpc-error.ts';
 
 /**
  * etcd's failures: gRPC code and exact text. The text is the API: clients

@@ -1,5 +1,5 @@
-import { field, message } from '../../host/protobuf.ts';
-import type { MessageType } from '../../host/protobuf.ts';
+import { field, message } from '../../protobuf/protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 
 /** A key with its value at some revision. `version` counts the writes since its creation; `lease` 0 is none. */
 export interface KeyValue {

@@ -1,5 +1,5 @@
-import { grpcMethod } from '../../host/grpc/grpc-method.ts';
-import { field, message, present } from '../../host/protobuf.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import { field, message, present } from '../../protobuf/protobuf.ts';
 import { keyValue } from './key-value.ts';
 import type { KeyValue } from './key-value.ts';
 import { responseHeader } from './response-header.ts';

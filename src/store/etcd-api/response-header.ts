@@ -1,5 +1,5 @@
-import { field, message } from '../../host/protobuf.ts';
-import type { MessageType } from '../../host/protobuf.ts';
+import { field, message } from '../../protobuf/protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 
 /** In every answer: who answered, and the revision of the store when it did. */
 export interface ResponseHeader {

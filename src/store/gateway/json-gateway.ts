@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
-import { GRPC_CODES, GrpcError, toGrpcError } from '../../host/grpc/grpc-error.ts';
-import type { GrpcCode } from '../../host/grpc/grpc-error.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
-import type { MessageCodec } from '../../host/protobuf.ts';
-import { ProtobufWriter } from '../../host/protobuf-writer.ts';
+import { GRPC_CODES, GrpcError, toGrpcError } from '../../wire/grpc/grpc-error.ts';
+import type { GrpcCode } from '../../wire/grpc/grpc-error.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
+import type { MessageCodec } from '../../protobuf/protobuf.ts';
+import { ProtobufWriter } from '../../protobuf/protobuf-writer.ts';
 import { fromJson, toJson } from './json-message.ts';
 import { ROUTES } from './routes.ts';
 

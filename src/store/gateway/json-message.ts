@@ -1,5 +1,5 @@
-import type { Field, MessageCodec } from '../../host/protobuf.ts';
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
+import type { Field, MessageCodec } from '../../protobuf/protobuf.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
 import { enumWords, jsonName } from './json-names.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-import type { Field } from '../../host/protobuf.ts';
+import type { Field } from '../../protobuf/protobuf.ts';
 
 /** Names in etcd's .proto files that are not ours in snake case; those with a dot in this message alone. */
 const IRREGULAR: Readonly<Record<string, string>> = {

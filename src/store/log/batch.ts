@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { field, message, repeated } from '../../host/protobuf.ts';
+import { field, message, repeated } from '../../protobuf/protobuf.ts';
 import type { Entry, EntryType } from '../../raft/entry.ts';
 import type { HardState } from '../../raft/storage.ts';
 import { toBlocks } from './block.ts';

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Disk } from '../../host/disk.ts';
-import { field, message, repeated } from '../../host/protobuf.ts';
+import { field, message, repeated } from '../../protobuf/protobuf.ts';
 import type { ConfState } from '../../raft/snapshot.ts';
 import { LogDamagedError } from './block.ts';
 

@@ -1,11 +1,11 @@
 import { connect as connectPlain, isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { ClientTls } from '../../host/grpc/grpc-connection.ts';
-import { encodeFrame, FrameReader } from '../../host/grpc/grpc-frame.ts';
-import type { OtherProtocol } from '../../host/grpc/grpc-server.ts';
-import { ProtobufError } from '../../host/protobuf-reader.ts';
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
+import type { ClientTls } from '../../wire/grpc/grpc-connection.ts';
+import { encodeFrame, FrameReader } from '../../wire/grpc/grpc-frame.ts';
+import type { OtherProtocol } from '../../wire/grpc/grpc-server.ts';
+import { ProtobufError } from '../../protobuf/protobuf-reader.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
 import { peerMessages } from './peer-api.ts';
 import type { PeerMessages } from './peer-api.ts';
 

@@ -1,5 +1,5 @@
-import { grpcMethod } from '../../host/grpc/grpc-method.ts';
-import { field, message, optional, repeated } from '../../host/protobuf.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import { field, message, optional, repeated } from '../../protobuf/protobuf.ts';
 import type { Entry, EntryType } from '../../raft/entry.ts';
 import { createMessage } from '../../raft/message.ts';
 import type { Message, MessageType as RaftMessageType } from '../../raft/message.ts';

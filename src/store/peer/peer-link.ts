@@ -1,5 +1,5 @@
-import { GrpcChannel } from '../../host/grpc/grpc-channel.ts';
-import type { ClientTls } from '../../host/grpc/grpc-connection.ts';
+import { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
+import type { ClientTls } from '../../wire/grpc/grpc-connection.ts';
 import { fromGrpcError } from '../etcd-api/etcd-error.ts';
 import { entriesSize } from '../../raft/entry.ts';
 import type { Message } from '../../raft/message.ts';

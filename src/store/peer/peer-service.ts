@@ -1,6 +1,6 @@
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
-import { serveBidi, serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
+import { serveBidi, serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
 import { EtcdError } from '../etcd-api/etcd-error.ts';
 import type { Message } from '../../raft/message.ts';
 import { answering } from '../server/answer-header.ts';

@@ -1,4 +1,4 @@
-import type { Log } from '../../host/log.ts';
+import type { Log } from '../../process/log.ts';
 import type { Message } from '../../raft/message.ts';
 import { EtcdError } from '../etcd-api/etcd-error.ts';
 import type { MemberInfo } from '../member-info.ts';

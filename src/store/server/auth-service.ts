@@ -1,7 +1,7 @@
-import { serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
-import type { GrpcMethod } from '../../host/grpc/grpc-method.ts';
+import { serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
+import type { GrpcMethod } from '../../wire/grpc/grpc-method.ts';
 import { NOBODY } from '../auth/auth-change.ts';
 import type { AuthChange, Caller } from '../auth/auth-change.ts';
 import { checkRoot } from '../auth/check-change.ts';

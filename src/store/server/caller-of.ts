@@ -1,4 +1,4 @@
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
 import { NOBODY } from '../auth/auth-change.ts';
 import type { Caller } from '../auth/auth-change.ts';
 import { checkRead, checkRoot } from '../auth/check-change.ts';

@@ -1,6 +1,6 @@
-import { serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
+import { serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
 import type { Backend, MemberChange } from '../backend.ts';
 import { CLUSTER } from '../etcd-api/cluster.ts';
 import { answerHeader, answering } from './answer-header.ts';

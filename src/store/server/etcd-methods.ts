@@ -1,4 +1,4 @@
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
 import type { Backend } from '../backend.ts';
 import { authService } from './auth-service.ts';
 import { clusterService } from './cluster-service.ts';

@@ -1,7 +1,7 @@
-import { serveServerStream, serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
-import { grpcMethod } from '../../host/grpc/grpc-method.ts';
-import { field, message } from '../../host/protobuf.ts';
+import { serveServerStream, serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
+import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import { field, message } from '../../protobuf/protobuf.ts';
 import type { Backend } from '../backend.ts';
 
 interface HealthCheckRequest {

@@ -1,7 +1,7 @@
-import { serveServerStream, serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
-import { GrpcError } from '../../host/grpc/grpc-error.ts';
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
+import { serveServerStream, serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
+import { GrpcError } from '../../wire/grpc/grpc-error.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
 import { NOBODY } from '../auth/auth-change.ts';
 import type { Caller } from '../auth/auth-change.ts';
 import { checkTxn } from '../auth/check-change.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { serveBidi, serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
+import { serveBidi, serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
 import type { Backend } from '../backend.ts';
 import { isEtcdReason } from '../etcd-api/etcd-error.ts';
 import { LEASE } from '../etcd-api/lease.ts';

@@ -1,5 +1,5 @@
-import { serveServerStream, serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
+import { serveServerStream, serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
 import type { Backend } from '../backend.ts';
 import { ELECTION, LOCK } from '../etcd-api/lock.ts';
 import type { LeaderKey } from '../etcd-api/lock.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { serveServerStream, serveUnary } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
+import { serveServerStream, serveUnary } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
 import type { Backend } from '../backend.ts';
 import { EtcdError } from '../etcd-api/etcd-error.ts';
 import { ALARM_ACTION, ALARM_TYPE, MAINTENANCE } from '../etcd-api/maintenance.ts';

@@ -1,4 +1,4 @@
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
 import type { Backend } from '../backend.ts';
 import { COMPARE_RESULT, COMPARE_TARGET, SORT_ORDER, SORT_TARGET } from '../etcd-api/kv.ts';
 import type { RangeRequest, RequestOp, TxnResponse } from '../etcd-api/kv.ts';

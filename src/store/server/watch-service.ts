@@ -1,6 +1,6 @@
-import { serveBidi } from '../../host/grpc/grpc-service.ts';
-import type { ServedMethod } from '../../host/grpc/grpc-service.ts';
-import type { ServerCall } from '../../host/grpc/grpc-server-call.ts';
+import { serveBidi } from '../../wire/grpc/grpc-service.ts';
+import type { ServedMethod } from '../../wire/grpc/grpc-service.ts';
+import type { ServerCall } from '../../wire/grpc/grpc-server-call.ts';
 import type { Backend } from '../backend.ts';
 import { EtcdError } from '../etcd-api/etcd-error.ts';
 import { WATCH } from '../etcd-api/watch.ts';

@@ -1,4 +1,4 @@
-import type { ResponseStream } from '../../host/grpc/grpc-server-call.ts';
+import type { ResponseStream } from '../../wire/grpc/grpc-server-call.ts';
 import type { Backend } from '../backend.ts';
 import { cutByBytes } from '../cut-by-bytes.ts';
 import { EtcdError } from '../etcd-api/etcd-error.ts';

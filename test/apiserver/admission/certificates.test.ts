@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { KubeObject } from '../../../src/api/objects.ts';
 import type { UserInfo } from '../../../src/apiserver/authentication/authenticator.ts';
-import { createKey, createSigningRequest } from '../../../src/host/pki.ts';
+import { createKey, createSigningRequest } from '../../../src/pki/pki.ts';
 import { ADMIN, DecisionServer, messageOf } from '../decision-server.ts';
 
 const REQUESTS = 'certificatesigningrequests.certificates.k8s.io';

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
-import { createAuthority, issue } from '../../../src/host/pki.ts';
+import { createAuthority, issue } from '../../../src/pki/pki.ts';
 import { call } from '../http-client.ts';
 import { startTestCluster, type TestCluster, type TestClusterOptions } from '../test-cluster.ts';
 import { type Answer, startHookServer } from '../webhook/hook-server.ts';

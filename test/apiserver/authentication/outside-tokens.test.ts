@@ -8,8 +8,8 @@ import { parseAuthentication } from '../../../src/apiserver/authentication/oidc/
 import { outsideTokens } from '../../../src/apiserver/authentication/outside-tokens.ts';
 import { unionAuthenticator } from '../../../src/apiserver/authentication/union-authenticator.ts';
 import { tokenFileAuthenticator } from '../../../src/apiserver/authentication/token-file.ts';
-import { silentLog } from '../../../src/host/log.ts';
-import { createAuthority, issue } from '../../../src/host/pki.ts';
+import { silentLog } from '../../../src/process/log.ts';
+import { createAuthority, issue } from '../../../src/pki/pki.ts';
 import { call } from '../http-client.ts';
 import { startTestCluster } from '../test-cluster.ts';
 

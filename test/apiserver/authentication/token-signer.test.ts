@@ -8,7 +8,7 @@ import {
 } from '../../../src/apiserver/authentication/service-account-keys.ts';
 import type { TokenClaims } from '../../../src/apiserver/authentication/token-claims.ts';
 import { TokenSigner } from '../../../src/apiserver/authentication/token-signer.ts';
-import { createKey, publicKeyOf } from '../../../src/host/pki.ts';
+import { createKey, publicKeyOf } from '../../../src/pki/pki.ts';
 
 const ISSUER = 'https://kubernetes.default.svc.cluster.local';
 const NOW_MS = Date.UTC(2026, 0, 1);

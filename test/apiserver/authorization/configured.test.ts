@@ -6,7 +6,7 @@ import type { AuthorizationAttributes } from '../../../src/apiserver/authorizati
 import { parseAuthorization } from '../../../src/apiserver/authorization/configuration.ts';
 import { createAuthorization } from '../../../src/apiserver/authorization/create-authorizer.ts';
 import { readAuthorizers } from '../../../src/apiserver/authorization/read-authorizers.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { startHookServer } from '../webhook/hook-server.ts';
 
 const { signal } = new AbortController();

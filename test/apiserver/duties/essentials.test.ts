@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Namespace } from '../../../src/api/objects.ts';
 import { ensureEssentials, runEssentials } from '../../../src/apiserver/duties/essentials.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { createFakeClock } from '../../fake/clock.ts';
 import { DecisionServer, messageOf } from '../decision-server.ts';
 

@@ -4,8 +4,8 @@ import { encryptionParts } from '../../../src/apiserver/encryption/create-encryp
 import { FileCodec } from '../../../src/apiserver/encryption/file-codec.ts';
 import { EtcdStorage } from '../../../src/apiserver/storage/etcd-storage.ts';
 import { PLAIN } from '../../../src/apiserver/storage/value-codec.ts';
-import { silentLog } from '../../../src/host/log.ts';
-import { runTogether } from '../../../src/host/run-together.ts';
+import { silentLog } from '../../../src/process/log.ts';
+import { runTogether } from '../../../src/process/run-together.ts';
 import { EtcdClient } from '../../../src/store/client/etcd-client.ts';
 import { createFakeClock } from '../../fake/clock.ts';
 import { startFakeEtcd } from '../../fake/etcd.ts';

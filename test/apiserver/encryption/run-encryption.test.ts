@@ -9,9 +9,9 @@ import {
   writeRing,
 } from '../../../src/apiserver/encryption/run-encryption.ts';
 import { EtcdStorage } from '../../../src/apiserver/storage/etcd-storage.ts';
-import { systemClock } from '../../../src/host/clock.ts';
-import { silentLog } from '../../../src/host/log.ts';
-import { createKey } from '../../../src/host/pki.ts';
+import { systemClock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
+import { createKey } from '../../../src/pki/pki.ts';
 import { EtcdClient } from '../../../src/store/client/etcd-client.ts';
 import { startFakeEtcd } from '../../fake/etcd.ts';
 

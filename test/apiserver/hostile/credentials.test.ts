@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createPrivateKey } from 'node:crypto';
 import { SignJWT } from 'jose';
 import t from 'tap';
-import { createAuthority, createKey, issue } from '../../../src/host/pki.ts';
+import { createAuthority, createKey, issue } from '../../../src/pki/pki.ts';
 import { call, type Answer } from '../http-client.ts';
 import { startTestCluster, type TestCluster } from '../test-cluster.ts';
 

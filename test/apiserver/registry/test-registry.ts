@@ -1,6 +1,6 @@
 import type { UnknownObject } from '../../../src/api/objects.ts';
-import { systemClock } from '../../../src/host/clock.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { systemClock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { AdmissionChain } from '../../../src/apiserver/admission/admission.ts';
 import { SYSTEM_USER } from '../../../src/apiserver/authentication/authenticator.ts';
 import type { ObjectRequest } from '../../../src/apiserver/registry/core.ts';

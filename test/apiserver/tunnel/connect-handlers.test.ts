@@ -22,7 +22,7 @@ import { SYSTEM_USER } from '../../../src/apiserver/authentication/authenticator
 import { KindTable } from '../../../src/api/kinds/kind-table.ts';
 import { KINDS } from '../../../src/api/kinds/rows.ts';
 import type { RegistryAccess } from '../../../src/apiserver/registry/registry-access.ts';
-import { createAuthority, issue, type Authority } from '../../../src/host/pki.ts';
+import { createAuthority, issue, type Authority } from '../../../src/pki/pki.ts';
 
 const POD = {
   metadata: { namespace: 'default', name: 'web' },

@@ -7,7 +7,7 @@ import { Exchange } from '../../../src/apiserver/exchange.ts';
 import { requestInfo } from '../../../src/apiserver/request-info.ts';
 import { type NodeSample, readSummary } from '../../../src/apiserver/usage/node-sample.ts';
 import { ResourceMetrics } from '../../../src/apiserver/usage/resource-metrics.ts';
-import { systemClock } from '../../../src/host/clock.ts';
+import { systemClock } from '../../../src/process/clock.ts';
 import { ACCOUNT, DecisionServer, POD } from '../decision-server.ts';
 
 const START = '2026-01-01T00:00:00Z';

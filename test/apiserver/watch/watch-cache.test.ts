@@ -1,7 +1,7 @@
 import t from 'tap';
 import { StatusError } from '../../../src/api/status.ts';
-import { systemClock } from '../../../src/host/clock.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { systemClock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { WatchCache } from '../../../src/apiserver/watch/watch-cache.ts';
 import { MemoryStorage } from '../memory-storage.ts';
 

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { KINDS } from '../../../src/api/kinds/rows.ts';
-import { systemClock } from '../../../src/host/clock.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { systemClock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { JSON_FORMAT } from '../../../src/apiserver/negotiation/response-format.ts';
 import { ObjectEncoder } from '../../../src/apiserver/negotiation/object-encoder.ts';
 import { builtInKind } from '../../../src/apiserver/strategies/built-in-kinds.ts';

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { createAuthority, issue } from '../../../src/host/pki.ts';
+import { createAuthority, issue } from '../../../src/pki/pki.ts';
 
 /** A webhook on loopback, with a certificate for `hook.tools.svc` and 127.0.0.1. */
 export interface HookServer {

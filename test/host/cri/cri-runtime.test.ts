@@ -1,7 +1,7 @@
 import t from 'tap';
 import { runtimeConfigResponse } from '../../../src/host/cri/cri-messages.ts';
 import { CriRuntime } from '../../../src/host/cri/cri-runtime.ts';
-import type { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
+import type { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
 
 void t.test('CriRuntime.cgroupDriver() reads what the runtime says, of which systemd is the zero', async (t) => {
   const { signal } = new AbortController();

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import type { Container, Pod } from '../../../src/api/objects.ts';
-import { systemClock } from '../../../src/host/clock.ts';
+import { systemClock } from '../../../src/process/clock.ts';
 import { DEVICE_PLUGIN } from '../../../src/host/device-plugin.ts';
-import { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
-import { GrpcServer } from '../../../src/host/grpc/grpc-server.ts';
-import { serveServerStream, serveUnary } from '../../../src/host/grpc/grpc-service.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
+import { GrpcServer } from '../../../src/wire/grpc/grpc-server.ts';
+import { serveServerStream, serveUnary } from '../../../src/wire/grpc/grpc-service.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { DevicePlugins } from '../../../src/kubelet/devices/device-plugins.ts';
 
 const STICK = 'squat.ai/serial';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Pod } from '../../../src/api/objects.ts';
 import { nodes } from '../../../src/client/resources.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { EvictionManager } from '../../../src/kubelet/eviction/eviction-manager.ts';
 import type { PodUse } from '../../../src/kubelet/eviction/pod-use.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/kubelet/eviction/thresholds.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { RuntimeImage } from '../../../src/host/cri/cri.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { ImageGarbage, removableImages } from '../../../src/kubelet/image/image-garbage.ts';
 import { createFakeClock } from '../../fake/clock.ts';
 import { FakeImages, FakeRuntime } from '../../fake/cri.ts';

@@ -7,7 +7,7 @@ import type { Secret } from '../../../src/api/objects.ts';
 import { exec } from '../../../src/host/exec.ts';
 import { CriImages } from '../../../src/host/cri/cri-images.ts';
 import type { SandboxConfig } from '../../../src/host/cri/cri-config.ts';
-import { systemClock } from '../../../src/host/clock.ts';
+import { systemClock } from '../../../src/process/clock.ts';
 import { ImagePuller } from '../../../src/kubelet/image/image-puller.ts';
 import { startContainerd, whyNoContainerd } from '../../contract/cri-containerd.ts';
 import type { Containerd } from '../../contract/cri-containerd.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { FakeApiClient } from '../../fake/api-client.ts';
 import { createFakeClock, settle } from '../../fake/clock.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import type { NodeStatus } from '../../../src/api/objects.ts';
 import { leases, nodes } from '../../../src/client/resources.ts';
 import { NodeLease } from '../../../src/kubelet/node/node-lease.ts';

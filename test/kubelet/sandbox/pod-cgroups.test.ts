@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Pod } from '../../../src/api/objects.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { PodCgroups } from '../../../src/kubelet/sandbox/pod-cgroups.ts';
 
 function pod(uid: string, requests: object, limits: object = {}): Pod {

@@ -1,6 +1,6 @@
 import type { Pod } from '../../../src/api/objects.ts';
 import { StatusError } from '../../../src/api/status.ts';
-import { systemClock } from '../../../src/host/clock.ts';
+import { systemClock } from '../../../src/process/clock.ts';
 import type { KubeletView } from '../../../src/kubelet/server/kubelet-server.ts';
 import { FakeImages, FakeRuntime } from '../../fake/cri.ts';
 

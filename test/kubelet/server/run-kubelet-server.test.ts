@@ -6,7 +6,7 @@ import t from 'tap';
 import type { KubeObject } from '../../../src/api/objects.ts';
 import type { Resource } from '../../../src/client/api-client.ts';
 import { badRequest } from '../../../src/api/status.ts';
-import { createAuthority } from '../../../src/host/pki.ts';
+import { createAuthority } from '../../../src/pki/pki.ts';
 import { FakeApiClient } from '../../fake/api-client.ts';
 import { fakeView } from './fake-view.ts';
 import { certificateOf, serveKubelet } from './served-kubelet.ts';

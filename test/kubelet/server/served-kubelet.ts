@@ -7,8 +7,8 @@ import type { Duplex } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 import { freePort } from '../../fake/free-port.ts';
 import type { ApiClient } from '../../../src/client/api-client.ts';
-import { createAuthority, issue } from '../../../src/host/pki.ts';
-import type { Authority } from '../../../src/host/pki.ts';
+import { createAuthority, issue } from '../../../src/pki/pki.ts';
+import type { Authority } from '../../../src/pki/pki.ts';
 import type { KubeletView } from '../../../src/kubelet/server/kubelet-server.ts';
 import { runKubeletServer } from '../../../src/kubelet/server/run-kubelet-server.ts';
 

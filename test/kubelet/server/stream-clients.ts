@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
-import { SpdyConnection } from '../../../src/host/spdy/spdy-connection.ts';
+import { SpdyConnection } from '../../../src/wire/spdy/spdy-connection.ts';
 import type { ServedKubelet } from './served-kubelet.ts';
 
 /** What came on each channel, and how it ended. */

@@ -6,7 +6,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PersistentVolume, Pod } from '../../../src/api/objects.ts';
 import { csiDrivers, nodes, persistentVolumeClaims, persistentVolumes } from '../../../src/client/resources.ts';
-import { systemClock } from '../../../src/host/clock.ts';
+import { systemClock } from '../../../src/process/clock.ts';
 import { createPodVolumes } from '../../../src/kubelet/volumes/pod-volumes.ts';
 import { mountSubPath } from '../../../src/kubelet/volumes/sub-path.ts';
 import { volumeDirectory } from '../../../src/kubelet/volumes/volume-directory.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { exec } from '../../../src/host/exec.ts';
 import { mountsBelow } from '../../../src/host/mount.ts';
-import { unlessAborted } from '../../../src/host/until-aborted.ts';
+import { unlessAborted } from '../../../src/process/until-aborted.ts';
 import { createPodVolumes } from '../../../src/kubelet/volumes/pod-volumes.ts';
 import type { PodVolumes } from '../../../src/kubelet/volumes/volume-plugin.ts';
 import { openVolumeWorld, podWith } from './volume-world.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ConfigMap, Pod, Secret, TokenRequest } from '../../../src/api/objects.ts';
 import { notFound } from '../../../src/api/status.ts';
 import { unmountBelow } from '../../../src/host/mount.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import type { VolumeHost } from '../../../src/kubelet/volumes/volume-plugin.ts';
 import { FakeApiClient } from '../../fake/api-client.ts';
 import { createFakeClock } from '../../fake/clock.ts';

@@ -7,7 +7,7 @@ import t from 'tap';
 import type { Service } from '../../../src/api/objects.ts';
 import { createInformer } from '../../../src/client/informer.ts';
 import { endpointSlices, nodes, services } from '../../../src/client/resources.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { runDns } from '../../../src/network/dns/run-dns.ts';
 import { createFakeApiClient, type FakeApiClient } from '../../fake/api-client.ts';
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as dns from 'dns-packet';
 import t from 'tap';
 import { freePort } from '../../fake/free-port.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import type { Answerer } from '../../../src/network/dns/answerer.ts';
 import { runDnsServer } from '../../../src/network/dns/dns-server.ts';
 

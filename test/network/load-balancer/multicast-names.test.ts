@@ -2,8 +2,8 @@ import { createSocket } from 'node:dgram';
 import { on, once } from 'node:events';
 import dns from 'dns-packet';
 import t from 'tap';
-import { systemClock } from '../../../src/host/clock.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { systemClock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { MulticastNames } from '../../../src/network/load-balancer/multicast-names.ts';
 
 const GROUP = '224.0.0.251';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { ProbeResult } from '../../../src/host/tcp-probe.ts';
+import type { ProbeResult } from '../../../src/wire/tcp-probe.ts';
 import { PeerWatch } from '../../../src/network/load-balancer/peer-watch.ts';
 import { createFakeClock, settle } from '../../fake/clock.ts';
 

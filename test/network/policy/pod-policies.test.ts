@@ -6,7 +6,7 @@ import t from 'tap';
 import type { NetworkPolicy, Pod } from '../../../src/api/objects.ts';
 import { createInformer } from '../../../src/client/informer.ts';
 import { endpointSlices, namespaces, networkPolicies, pods } from '../../../src/client/resources.ts';
-import { silentLog } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { createNft } from '../../../src/host/nft.ts';
 import { PodPolicies } from '../../../src/network/policy/pod-policies.ts';
 import { createFakeApiClient } from '../../fake/api-client.ts';

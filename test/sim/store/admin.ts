@@ -1,5 +1,5 @@
 import { EtcdError } from '../../../src/store/etcd-api/etcd-error.ts';
-import { GrpcError } from '../../../src/host/grpc/grpc-error.ts';
+import { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
 import type { MemberChange } from '../../../src/store/backend.ts';
 import type { Member as ApiMember } from '../../../src/store/etcd-api/cluster.ts';
 import type { Member } from '../../../src/store/member.ts';

@@ -3,7 +3,7 @@ import { COMPARE_RESULT, COMPARE_TARGET } from '../../../src/store/etcd-api/kv.t
 import type { Compare, PutRequest, RangeRequest, RequestOp, TxnResponse } from '../../../src/store/etcd-api/kv.ts';
 import { executeRange } from '../../../src/store/mvcc/execute.ts';
 import type { Member } from '../../../src/store/member.ts';
-import { GrpcError } from '../../../src/host/grpc/grpc-error.ts';
+import { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
 import { must } from './history.ts';
 import type { History, Seen } from './history.ts';
 import type { LeaseChecker } from './lease-checker.ts';

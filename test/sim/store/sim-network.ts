@@ -1,5 +1,5 @@
 import { pause } from '../../../src/host/environment.ts';
-import { GrpcError } from '../../../src/host/grpc/grpc-error.ts';
+import { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
 import type { Message } from '../../../src/raft/message.ts';
 import { fromWire, peerMessages, toWire } from '../../../src/store/peer/peer-api.ts';
 import type { Link } from '../../../src/store/peer/peer-link.ts';

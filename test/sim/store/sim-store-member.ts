@@ -1,5 +1,5 @@
-import { silentLog } from '../../../src/host/log.ts';
-import type { Log } from '../../../src/host/log.ts';
+import { silentLog } from '../../../src/process/log.ts';
+import type { Log } from '../../../src/process/log.ts';
 import { Member } from '../../../src/store/member.ts';
 import type { MemberSizes } from '../../../src/store/member-sizes.ts';
 import { joinMember, openMember, readIdentity } from '../../../src/store/open-member.ts';

@@ -1,4 +1,4 @@
-import type { Log } from '../../../src/host/log.ts';
+import type { Log } from '../../../src/process/log.ts';
 import { clusterIdOf } from '../../../src/store/member-info.ts';
 import type { MemberInfo } from '../../../src/store/member-info.ts';
 import type { Member as ApiMember } from '../../../src/store/etcd-api/cluster.ts';

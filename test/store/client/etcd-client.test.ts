@@ -1,5 +1,5 @@
 import t from 'tap';
-import { isGrpcCode } from '../../../src/host/grpc/grpc-error.ts';
+import { isGrpcCode } from '../../../src/wire/grpc/grpc-error.ts';
 import { EtcdClient } from '../../../src/store/client/etcd-client.ts';
 import { isEtcdReason } from '../../../src/store/etcd-api/etcd-error.ts';
 import { type FakeEtcd, startFakeEtcd } from '../../fake/etcd.ts';

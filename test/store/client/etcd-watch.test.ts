@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { BidiCall } from '../../../src/host/grpc/grpc-channel.ts';
+import type { BidiCall } from '../../../src/wire/grpc/grpc-channel.ts';
 import { EtcdWatch } from '../../../src/store/client/etcd-watch.ts';
 import type { WatchRequest, WatchResponse } from '../../../src/store/etcd-api/watch.ts';
 

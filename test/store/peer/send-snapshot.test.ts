@@ -1,5 +1,5 @@
 import t from 'tap';
-import { GrpcServer } from '../../../src/host/grpc/grpc-server.ts';
+import { GrpcServer } from '../../../src/wire/grpc/grpc-server.ts';
 import { createMessage } from '../../../src/raft/message.ts';
 import { PeerLink } from '../../../src/store/peer/peer-link.ts';
 import { peerService } from '../../../src/store/peer/peer-service.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
+import { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
 import { LEASE } from '../../../src/store/etcd-api/lease.ts';
 import { startFakeEtcd } from '../../fake/etcd.ts';
 

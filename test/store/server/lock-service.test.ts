@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap';
-import { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
+import { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
 import { KV } from '../../../src/store/etcd-api/kv.ts';
 import { ELECTION, LOCK } from '../../../src/store/etcd-api/lock.ts';
 import { startFakeEtcd } from '../../fake/etcd.ts';

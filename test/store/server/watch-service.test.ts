@@ -1,5 +1,5 @@
 import t from 'tap';
-import { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
+import { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
 import { EtcdClient } from '../../../src/store/client/etcd-client.ts';
 import { isEtcdReason } from '../../../src/store/etcd-api/etcd-error.ts';
 import { WATCH } from '../../../src/store/etcd-api/watch.ts';

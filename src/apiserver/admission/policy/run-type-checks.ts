@@ -1,7 +1,7 @@
 import type { ValidatingAdmissionPolicy } from '../../../api/objects.ts';
 import { ignoring } from '../../../api/status.ts';
-import type { Clock } from '../../../host/clock.ts';
-import type { Log } from '../../../host/log.ts';
+import type { Clock } from '../../../process/clock.ts';
+import type { Log } from '../../../process/log.ts';
 import type { Registry } from '../../registry/registry.ts';
 import { typeWarnings } from './type-warnings.ts';
 

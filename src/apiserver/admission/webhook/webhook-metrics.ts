@@ -1,4 +1,4 @@
-import { Counter, Histogram, MetricRegistry } from '../../../host/metrics.ts';
+import { Counter, Histogram, MetricRegistry } from '../../../process/metrics.ts';
 
 /** How a question to a webhook ended. */
 export interface Asked {

@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { errorText } from '../../../api/error-text.ts';
 import { internalError } from '../../../api/status.ts';
-import type { GrpcChannel } from '../../../host/grpc/grpc-channel.ts';
+import type { GrpcChannel } from '../../../wire/grpc/grpc-channel.ts';
 import { aesGcm, ENCRYPTED, type Sealing } from '../provider.ts';
 import { KMS, kmsChannel, type KmsEndpoint, type WrappedKey } from './kms-service.ts';
 import {

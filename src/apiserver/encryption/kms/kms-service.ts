@@ -1,6 +1,6 @@
-import { GrpcChannel } from '../../../host/grpc/grpc-channel.ts';
-import { grpcMethod } from '../../../host/grpc/grpc-method.ts';
-import { field, map, message, type MessageType } from '../../../host/protobuf.ts';
+import { GrpcChannel } from '../../../wire/grpc/grpc-channel.ts';
+import { grpcMethod } from '../../../wire/grpc/grpc-method.ts';
+import { field, map, message, type MessageType } from '../../../protobuf/protobuf.ts';
 
 /** A key as the plugin has encrypted it, and what the plugin wants to be told to decrypt it. */
 export interface WrappedKey {

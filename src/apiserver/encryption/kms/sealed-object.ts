@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { dns1123Subdomain } from '../../../api/validation/names.ts';
-import { field, map, message } from '../../../host/protobuf.ts';
+import { field, map, message } from '../../../protobuf/protobuf.ts';
 import { aesGcm, type Sealing } from '../provider.ts';
 import type { WrappedKey } from './kms-service.ts';
 

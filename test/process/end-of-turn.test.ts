@@ -1,5 +1,5 @@
 import t from 'tap';
-import { endOfTurn } from '../../src/host/end-of-turn.ts';
+import { endOfTurn } from '../../src/process/end-of-turn.ts';
 
 void t.test('endOfTurn lets work that began apart go on side by side', async (t) => {
   const steps: string[] = [];

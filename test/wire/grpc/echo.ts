@@ -1,7 +1,7 @@
-import { field, message } from '../../../src/host/protobuf.ts';
-import { grpcMethod } from '../../../src/host/grpc/grpc-method.ts';
-import { GrpcError } from '../../../src/host/grpc/grpc-error.ts';
-import { serveBidi, serveServerStream, serveUnary } from '../../../src/host/grpc/grpc-service.ts';
+import { field, message } from '../../../src/protobuf/protobuf.ts';
+import { grpcMethod } from '../../../src/wire/grpc/grpc-method.ts';
+import { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
+import { serveBidi, serveServerStream, serveUnary } from '../../../src/wire/grpc/grpc-service.ts';
 
 /** The one message of the test service. */
 export interface Note {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mock } from 'node:test';
 import t from 'tap';
-import { runTogether } from '../../src/host/run-together.ts';
+import { runTogether } from '../../src/process/run-together.ts';
 
 const forEver = { run: async (signal: AbortSignal) => sleep(2 ** 30, undefined, { signal }) };
 const untilAborted = {

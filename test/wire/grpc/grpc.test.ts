@@ -5,11 +5,11 @@ import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
-import { isGrpcCode } from '../../../src/host/grpc/grpc-error.ts';
-import type { GrpcError } from '../../../src/host/grpc/grpc-error.ts';
-import { GrpcServer } from '../../../src/host/grpc/grpc-server.ts';
-import { grpcMethod } from '../../../src/host/grpc/grpc-method.ts';
+import { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
+import { isGrpcCode } from '../../../src/wire/grpc/grpc-error.ts';
+import type { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
+import { GrpcServer } from '../../../src/wire/grpc/grpc-server.ts';
+import { grpcMethod } from '../../../src/wire/grpc/grpc-method.ts';
 import { aborted, chat, count, echo, fail, hang, methods, note, quarrel, repeat } from './echo.ts';
 import type { Note } from './echo.ts';
 

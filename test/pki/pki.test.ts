@@ -13,7 +13,7 @@ import {
   readCertificate,
   readSigningRequest,
   signRequest,
-} from '../../src/host/pki.ts';
+} from '../../src/pki/pki.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 const YEAR_MS = 365 * 86_400_000;

@@ -1,7 +1,7 @@
 import protobufjs from 'protobufjs';
 import t from 'tap';
-import { field, map, message, optional, repeated } from '../../src/host/protobuf.ts';
-import { ProtobufError } from '../../src/host/protobuf-reader.ts';
+import { field, map, message, optional, repeated } from '../../src/protobuf/protobuf.ts';
+import { ProtobufError } from '../../src/protobuf/protobuf-reader.ts';
 
 interface Inner {
   readonly id: bigint;

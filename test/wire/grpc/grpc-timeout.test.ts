@@ -1,5 +1,5 @@
 import t from 'tap';
-import { parseGrpcTimeoutMs } from '../../../src/host/grpc/grpc-timeout.ts';
+import { parseGrpcTimeoutMs } from '../../../src/wire/grpc/grpc-timeout.ts';
 
 void t.test('parseGrpcTimeoutMs() reads every unit, and never more than a timer holds', (t) => {
   const cases: readonly [string | undefined, number | undefined][] = [

@@ -1,5 +1,5 @@
 import type { ListenOptions, Server } from 'node:net';
-import type { Log } from './log.ts';
+import type { Log } from '../process/log.ts';
 
 const AGAIN_MS = 5_000;
 

@@ -3,12 +3,12 @@ import { request } from 'node:https';
 import { connect as connectTcp } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import t from 'tap';
-import { GrpcChannel } from '../../../src/host/grpc/grpc-channel.ts';
-import { isGrpcCode } from '../../../src/host/grpc/grpc-error.ts';
-import { GrpcServer } from '../../../src/host/grpc/grpc-server.ts';
-import { serveUnary } from '../../../src/host/grpc/grpc-service.ts';
-import { createAuthority, issue } from '../../../src/host/pki.ts';
-import type { Authority } from '../../../src/host/pki.ts';
+import { GrpcChannel } from '../../../src/wire/grpc/grpc-channel.ts';
+import { isGrpcCode } from '../../../src/wire/grpc/grpc-error.ts';
+import { GrpcServer } from '../../../src/wire/grpc/grpc-server.ts';
+import { serveUnary } from '../../../src/wire/grpc/grpc-service.ts';
+import { createAuthority, issue } from '../../../src/pki/pki.ts';
+import type { Authority } from '../../../src/pki/pki.ts';
 import { echo } from './echo.ts';
 
 const DAY_MS = 86_400_000;

@@ -1,4 +1,4 @@
-import type { MessageCodec } from '../protobuf.ts';
+import type { MessageCodec } from '../../protobuf/protobuf.ts';
 import { encodeFrame, FrameReader } from './grpc-frame.ts';
 import { GrpcError } from './grpc-error.ts';
 import type { GrpcMethod } from './grpc-method.ts';

@@ -1,7 +1,7 @@
 import { constants } from 'node:http2';
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { TLSSocket } from 'node:tls';
-import type { MessageType } from '../protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 import { encodeFrame } from './grpc-frame.ts';
 import { encodeGrpcMessage, GRPC_CODES, GrpcError, toGrpcError } from './grpc-error.ts';
 import { parseGrpcTimeoutMs } from './grpc-timeout.ts';

@@ -1,8 +1,8 @@
 import t from 'tap';
 import { createInflate } from 'node:zlib';
-import { dataFrame, pingFrame, synStream } from '../../../src/host/spdy/spdy-frame.ts';
-import { SpdyFrameReader } from '../../../src/host/spdy/spdy-frame-reader.ts';
-import type { SpdyEvent } from '../../../src/host/spdy/spdy-frame-reader.ts';
+import { dataFrame, pingFrame, synStream } from '../../../src/wire/spdy/spdy-frame.ts';
+import { SpdyFrameReader } from '../../../src/wire/spdy/spdy-frame-reader.ts';
+import type { SpdyEvent } from '../../../src/wire/spdy/spdy-frame-reader.ts';
 
 const RESET = Buffer.from([0x80, 3, 0, 3, 0, 0, 0, 8, 0, 0, 0, 5, 0, 0, 0, 8]);
 const REPLY = Buffer.from([0x80, 3, 0, 2, 0, 0, 0, 6, 0, 0, 0, 1, 0xaa, 0xbb]);

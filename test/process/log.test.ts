@@ -3,7 +3,7 @@ import t from 'tap';
 
 /** What the log of this expression's process writes, a line each. */
 function linesOf(expression: string): Record<string, unknown>[] {
-  const module = new URL('../../src/host/log.ts', import.meta.url).href;
+  const module = new URL('../../src/process/log.ts', import.meta.url).href;
   const program = `import { createLog } from '${module}'; const log = createLog('a'); ${expression}`;
   const text = execFileSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' });
   return text

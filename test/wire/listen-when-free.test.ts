@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import t from 'tap';
-import { listenWhenFree } from '../../src/host/listen-when-free.ts';
-import { silentLog } from '../../src/host/log.ts';
+import { listenWhenFree } from '../../src/wire/listen-when-free.ts';
+import { silentLog } from '../../src/process/log.ts';
 
 void t.test('a server gets its port once the program that held it is gone, and can be closed before', async (t) => {
   const holder = createServer().listen(0, '127.0.0.1');

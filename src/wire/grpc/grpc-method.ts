@@ -1,4 +1,4 @@
-import type { MessageType } from '../protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 
 /** One method of a gRPC service: where it is and what travels. Streaming is told by which call is made of it. */
 export interface GrpcMethod<Req, Res> {

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { RepeatLimit } from '../../src/host/repeat-limit.ts';
+import { RepeatLimit } from '../../src/process/repeat-limit.ts';
 
 /** The times in seconds, of every second up to `seconds`, at which a line that comes every second is said. */
 function saidAt(limit: RepeatLimit, seconds: number): number[] {

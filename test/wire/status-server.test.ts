@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import t from 'tap';
-import { silentLog } from '../../src/host/log.ts';
-import { runStatusServer } from '../../src/host/status-server.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { runStatusServer } from '../../src/wire/status-server.ts';
 import { createFakeClock } from '../fake/clock.ts';
 import { freePort } from '../fake/free-port.ts';
 

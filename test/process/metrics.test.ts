@@ -1,5 +1,5 @@
 import t from 'tap';
-import { collectProcessMetrics, MetricRegistry } from '../../src/host/metrics.ts';
+import { collectProcessMetrics, MetricRegistry } from '../../src/process/metrics.ts';
 
 void t.test('collectProcessMetrics() gives each number of this process when it is asked for', async (t) => {
   const registry = new MetricRegistry();

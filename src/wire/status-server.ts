@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import type { Clock } from './clock.ts';
+import type { Clock } from '../process/clock.ts';
 import { createHttpServer } from './http.ts';
-import type { Log } from './log.ts';
+import type { Log } from '../process/log.ts';
 
 export interface StatusServerOptions {
   readonly host: string;

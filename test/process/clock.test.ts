@@ -1,5 +1,5 @@
 import t from 'tap';
-import { systemClock } from '../../src/host/clock.ts';
+import { systemClock } from '../../src/process/clock.ts';
 
 void t.test('sleepMs() waits for longer than a timer can, and ends when aborted', async (t) => {
   for (const ms of [2 ** 31, 2 ** 40, Infinity]) {

@@ -1,4 +1,4 @@
-import type { MessageType } from '../protobuf.ts';
+import type { MessageType } from '../../protobuf/protobuf.ts';
 import { GrpcError } from './grpc-error.ts';
 
 /** Flag byte and length in front of every message (gRPC over HTTP/2, "Length-Prefixed-Message"). */

@@ -1,8 +1,8 @@
 import assert from 'node:assert';
 import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
-import { errorFields } from '../../src/host/error-fields.ts';
-import { GrpcError } from '../../src/host/grpc/grpc-error.ts';
+import { errorFields } from '../../src/process/error-fields.ts';
+import { GrpcError } from '../../src/wire/grpc/grpc-error.ts';
 import { InvariantError } from '../../src/raft/invariant.ts';
 
 const refused = Object.assign(new Error('connect ECONNREFUSED 10.0.0.1:6443'), { code: 'ECONNREFUSED' });

@@ -4,7 +4,7 @@ import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { createHttpsServer } from './http.ts';
-import { untilAborted } from './until-aborted.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 
 /** What TLS is made of, as PEM. */
 export interface ServingContext {
