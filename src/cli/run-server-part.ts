@@ -23,7 +23,7 @@ import { publicKeyHash } from '../pki/pki.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { untilAborted } from '../process/until-aborted.ts';
 import { runFloatingAddress } from '../network/floating-address.ts';
-import { runIngress } from '../network/ingress/run-ingress.ts';
+import { runIngress } from '../ingress/run-ingress.ts';
 import { runScheduler } from '../scheduler/run-scheduler.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
 import { parseServerFlags } from './api-server-flags.ts';

@@ -11,7 +11,7 @@ import { runHealth } from '../health.ts';
 import { Answerer } from './answerer.ts';
 import { ClusterZone } from './cluster-zone.ts';
 import { runDnsServer } from './dns-server.ts';
-import { publishSlice } from '../publish-slice.ts';
+import { publishSlice } from '../../client/publish-slice.ts';
 import { DNS_PORT, DNS_SERVICE, dnsSlice } from './dns-slice.ts';
 import { HomeNames } from './home-names.ts';
 import { createResolvConf } from './resolv-conf.ts';

@@ -11,7 +11,7 @@ import { TableCommands } from '../../nft/command.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import type { Fragment } from '../../nft/table.ts';
 import { Doorbell } from '../../process/doorbell.ts';
-import { INGRESS_SERVICE } from '../ingress/publish-ingress.ts';
+import { INGRESS_SERVICE } from '../../ingress/publish-ingress.ts';
 import { planPolicies, type PolicyPod } from './policy-plan.ts';
 import { policyTable } from './policy-table.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exec, execAny } from '../../host/exec.ts';
+import { exec, execAny } from '../host/exec.ts';
 
 /** What takes in requests from outside, as far as we use it. */
 export interface IngressEngine {

@@ -1,4 +1,4 @@
-import { isIpv4, parseIpv4Cidr } from '../../api/ipv4.ts';
+import { isIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
 
 /** How a route is served, beyond host and path. */
 export interface RouteOptions {

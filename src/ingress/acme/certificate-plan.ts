@@ -1,4 +1,4 @@
-import type { Ingress } from '../../../api/objects.ts';
+import type { Ingress } from '../../api/objects.ts';
 import type { RoutePlan } from '../route-plan.ts';
 
 /** One certificate that an Ingress asks for by the name of a Secret. */

@@ -1,9 +1,9 @@
-import type { Secret } from '../../api/objects.ts';
-import { isReason } from '../../api/status.ts';
-import type { ApiClient } from '../../client/api-client.ts';
-import { secrets } from '../../client/resources.ts';
-import type { Clock } from '../../process/clock.ts';
-import { type Authority, createAuthority, issue } from '../../pki/pki.ts';
+import type { Secret } from '../api/objects.ts';
+import { isReason } from '../api/status.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { secrets } from '../client/resources.ts';
+import type { Clock } from '../process/clock.ts';
+import { type Authority, createAuthority, issue } from '../pki/pki.ts';
 
 /** Where the home's own authority is kept. Who installs its certificate trusts every page of the cluster. */
 const HOME_AUTHORITY = { namespace: 'kube-system', name: 'bramble-home-authority' } as const;

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../process/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 import type { Challenge } from './acme-client.ts';
 
 /** How long a provider's name servers need until all of them give the same answer. */

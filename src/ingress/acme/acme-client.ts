@@ -1,6 +1,6 @@
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import { request } from 'node:https';
-import type { Clock } from '../../../process/clock.ts';
+import type { Clock } from '../../process/clock.ts';
 
 /** A TXT record that the authority wants to see. */
 export interface Challenge {

@@ -1,7 +1,7 @@
 import type { EndpointSlice } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
-import type { ApiClient } from '../client/api-client.ts';
-import { endpointSlices } from '../client/resources.ts';
+import type { ApiClient } from './api-client.ts';
+import { endpointSlices } from './resources.ts';
 
 /** Whether the server has the slice as it should be. */
 function isPublished(wanted: EndpointSlice, found: EndpointSlice | undefined): boolean {

@@ -1,7 +1,7 @@
 import t from 'tap';
-import type { Secret } from '../../../src/api/objects.ts';
-import { createAuthority, issue } from '../../../src/pki/pki.ts';
-import { bundleOf } from '../../../src/network/ingress/certificate-bundle.ts';
+import type { Secret } from '../../src/api/objects.ts';
+import { createAuthority, issue } from '../../src/pki/pki.ts';
+import { bundleOf } from '../../src/ingress/certificate-bundle.ts';
 
 const nowMs = Date.UTC(2026, 0, 1);
 const authority = await createAuthority('Home', nowMs);

@@ -1,9 +1,9 @@
-import { NETWORK_SETTINGS } from '../../api/load-balancer.ts';
-import type { ConfigMap, EndpointSlice, Ingress, IngressClass, Secret, Service } from '../../api/objects.ts';
-import type { ApiClient } from '../../client/api-client.ts';
-import { type EventRecorder, referenceTo } from '../../client/event-recorder.ts';
-import { createInformer, type Informer } from '../../client/informer.ts';
-import { LastingEvents } from '../../client/lasting-events.ts';
+import { NETWORK_SETTINGS } from '../api/load-balancer.ts';
+import type { ConfigMap, EndpointSlice, Ingress, IngressClass, Secret, Service } from '../api/objects.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { type EventRecorder, referenceTo } from '../client/event-recorder.ts';
+import { createInformer, type Informer } from '../client/informer.ts';
+import { LastingEvents } from '../client/lasting-events.ts';
 import {
   configMaps,
   endpointSlices,
@@ -12,12 +12,12 @@ import {
   nodes,
   secrets,
   services,
-} from '../../client/resources.ts';
-import type { Clock } from '../../process/clock.ts';
-import type { Log } from '../../process/log.ts';
-import { runTogether } from '../../process/run-together.ts';
-import { Doorbell } from '../../process/doorbell.ts';
-import { publishSlice } from '../publish-slice.ts';
+} from '../client/resources.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import { runTogether } from '../process/run-together.ts';
+import { Doorbell } from '../process/doorbell.ts';
+import { publishSlice } from '../client/publish-slice.ts';
 import { readAcmeSettings } from './acme/acme-settings.ts';
 import { CertificateKeeper } from './acme/certificate-keeper.ts';
 import { wantedCertificates } from './acme/certificate-plan.ts';

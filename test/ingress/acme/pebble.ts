@@ -3,10 +3,10 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import packet, { type Answer } from 'dns-packet';
-import { openTwinCluster, twin } from '../../../cli/twin-cluster.ts';
-import { until } from '../../../controller/real-cluster.ts';
-import type { Proofs } from '../../../fake/acme-authority.ts';
-import { freePort } from '../../../fake/free-port.ts';
+import { openTwinCluster, twin } from '../../cli/twin-cluster.ts';
+import { until } from '../../controller/real-cluster.ts';
+import type { Proofs } from '../../fake/acme-authority.ts';
+import { freePort } from '../../fake/free-port.ts';
 
 /** A server that signs certificates by ACME. */
 export interface Authority {

@@ -1,6 +1,6 @@
-import { INGRESS_CONTROLLER } from '../../api/load-balancer.ts';
-import type { EndpointSlice, Ingress, IngressClass, Service } from '../../api/objects.ts';
-import { textHash } from '../../api/text-hash.ts';
+import { INGRESS_CONTROLLER } from '../api/load-balancer.ts';
+import type { EndpointSlice, Ingress, IngressClass, Service } from '../api/objects.ts';
+import { textHash } from '../api/text-hash.ts';
 import { readOptions, type RouteOptions } from './route-options.ts';
 
 /** Requests for a host and path, and where they go. */

@@ -1,6 +1,6 @@
 import t from 'tap';
-import type { Ingress, IngressClass, Service } from '../../../src/api/objects.ts';
-import { isOurIngress, planRoutes, type Backends, type RoutePlan } from '../../../src/network/ingress/route-plan.ts';
+import type { Ingress, IngressClass, Service } from '../../src/api/objects.ts';
+import { isOurIngress, planRoutes, type Backends, type RoutePlan } from '../../src/ingress/route-plan.ts';
 
 type Spec = NonNullable<Ingress['spec']>;
 const to = (name: string, port: number | string = 80): NonNullable<Spec['defaultBackend']> => ({

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { engineFiles } from '../../../src/network/ingress/haproxy-config.ts';
-import type { Route } from '../../../src/network/ingress/route-plan.ts';
+import { engineFiles } from '../../src/ingress/haproxy-config.ts';
+import type { Route } from '../../src/ingress/route-plan.ts';
 
 const route = (id: string, host: string, path: string, more: Partial<Route> = {}): Route => ({
   id,

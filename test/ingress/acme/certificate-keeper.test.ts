@@ -3,16 +3,16 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t, { type Test } from 'tap';
-import type { Ingress, Secret } from '../../../../src/api/objects.ts';
-import { secrets } from '../../../../src/client/resources.ts';
-import { systemClock, type Clock } from '../../../../src/process/clock.ts';
-import { silentLog } from '../../../../src/process/log.ts';
-import { readCertificate } from '../../../../src/pki/pki.ts';
-import type { AcmeSettings } from '../../../../src/network/ingress/acme/acme-settings.ts';
-import { CertificateKeeper } from '../../../../src/network/ingress/acme/certificate-keeper.ts';
-import { twin } from '../../../cli/twin-cluster.ts';
-import { FakeAcmeAuthority, type Proofs } from '../../../fake/acme-authority.ts';
-import { createFakeApiClient, type FakeApiClient } from '../../../fake/api-client.ts';
+import type { Ingress, Secret } from '../../../src/api/objects.ts';
+import { secrets } from '../../../src/client/resources.ts';
+import { systemClock, type Clock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
+import { readCertificate } from '../../../src/pki/pki.ts';
+import type { AcmeSettings } from '../../../src/ingress/acme/acme-settings.ts';
+import { CertificateKeeper } from '../../../src/ingress/acme/certificate-keeper.ts';
+import { twin } from '../../cli/twin-cluster.ts';
+import { FakeAcmeAuthority, type Proofs } from '../../fake/acme-authority.ts';
+import { createFakeApiClient, type FakeApiClient } from '../../fake/api-client.ts';
 import { type Authority, startPebble } from './pebble.ts';
 
 /** Nobody waits for a minute here. */

@@ -1,8 +1,8 @@
-import { LOCAL_NAMES } from '../../api/load-balancer.ts';
-import type { EndpointSlice, Ingress, Node, Service } from '../../api/objects.ts';
-import { isReason } from '../../api/status.ts';
-import type { ApiClient } from '../../client/api-client.ts';
-import { ingresses, services } from '../../client/resources.ts';
+import { LOCAL_NAMES } from '../api/load-balancer.ts';
+import type { EndpointSlice, Ingress, Node, Service } from '../api/objects.ts';
+import { isReason } from '../api/status.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { ingresses, services } from '../client/resources.ts';
 import { INGRESS_PORTS } from './haproxy-config.ts';
 
 /** The Service by whose address the engines are reached. */
