@@ -5,7 +5,7 @@ import { annotationOf } from '../api/persistent-volume.ts';
 import { ignoring } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../client/resources.ts';
-import { homeOf } from '../controller/lost-volume-plan.ts';
+import { homeOf } from '../controller/volumes/lost-volume-plan.ts';
 import { table } from './table.ts';
 import { makeVolumeAhead } from './volume-ahead.ts';
 

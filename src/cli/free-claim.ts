@@ -6,8 +6,8 @@ import { ignoring, isReason } from '../api/status.ts';
 import { COPY_FROM } from '../api/volume-copies.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../client/resources.ts';
-import { roomiest } from '../controller/local-volume-plan.ts';
-import { homeOf } from '../controller/lost-volume-plan.ts';
+import { roomiest } from '../controller/volumes/local-volume-plan.ts';
+import { homeOf } from '../controller/volumes/lost-volume-plan.ts';
 import { makeVolumeAhead } from './volume-ahead.ts';
 
 /** Binders and provisioners wrote these on the claim; a new one gets its own. */

@@ -4,7 +4,7 @@ import type { Node, PersistentVolumeClaim } from '../api/objects.ts';
 import { annotationOf, classOfClaim } from '../api/persistent-volume.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { persistentVolumes, storageClasses } from '../client/resources.ts';
-import { localVolume } from '../controller/local-volume-plan.ts';
+import { localVolume } from '../controller/volumes/local-volume-plan.ts';
 
 /**
  * Makes the volume of a claim that is yet to come, on the board given: whoever makes the claim, we or a StatefulSet, gets this

@@ -1,44 +1,48 @@
 import type { Authority } from '../pki/pki.ts';
 import type { CreateController } from './controller.ts';
-import { createAttachDetachController } from './attach-detach.ts';
-import { createAutoscalerController } from './autoscaler.ts';
-import { createEphemeralVolumeController } from './ephemeral-volume.ts';
-import { createNodeTtlController } from './node-ttl.ts';
-import { createServiceAccountSecretController } from './service-account-secret.ts';
-import type { Probe } from './node-monitor.ts';
-import { createBootstrapTokenCleaner } from './bootstrap-token-cleaner.ts';
-import { createCertificateController } from './certificates.ts';
-import { createClusterRoleAggregation } from './cluster-role-aggregation.ts';
-import { createCronJobController } from './cron-job.ts';
-import { createDaemonSetController } from './daemon-set.ts';
-import { createDeploymentController } from './deployment.ts';
-import { createDisruptionController } from './disruption.ts';
-import { createEndpointSliceMirroringController } from './endpoint-slice-mirroring.ts';
-import { createEndpointSliceController } from './endpoint-slice.ts';
-import { createEndpointsController } from './endpoints.ts';
-import { createGarbageCollector } from './garbage-collector.ts';
-import { type AddressSurroundings, createLoadBalancerController } from './load-balancer.ts';
-import { createLocalProvisioner } from './local-provisioner.ts';
-import { createLocalStorage } from './local-storage.ts';
-import { createJobController } from './job.ts';
-import { createLostVolumeNotices } from './lost-volume.ts';
-import { createNamespaceController } from './namespace.ts';
-import { createNfsProvisioner } from './nfs-provisioner.ts';
-import { createNodeIpamController } from './node-ipam.ts';
-import { createNodeLifecycleController } from './node-lifecycle.ts';
-import { createPodGarbageCollector } from './pod-gc.ts';
-import { createReplicaSetController, createReplicationController } from './replica-set.ts';
-import { createResourceClaimController } from './resource-claim.ts';
-import { createResourceQuotaController } from './resource-quota.ts';
-import { createRootCaController } from './root-ca.ts';
-import { createServiceAccountController } from './service-account.ts';
-import { createServiceRangeController } from './service-range.ts';
-import { createStatefulSetController } from './stateful-set.ts';
-import { createStorageMigrator } from './storage-migrator.ts';
-import { createTaintEvictionController } from './taint-eviction.ts';
-import { createVolumeBinder } from './volume-binder.ts';
-import { createAttributesClassProtection, createClaimProtection, createVolumeProtection } from './volume-protection.ts';
-import { createTtlAfterFinishedController } from './ttl-after-finished.ts';
+import { createAttachDetachController } from './volumes/attach-detach.ts';
+import { createAutoscalerController } from './workloads/autoscaler.ts';
+import { createEphemeralVolumeController } from './volumes/ephemeral-volume.ts';
+import { createNodeTtlController } from './nodes/node-ttl.ts';
+import { createServiceAccountSecretController } from './identity/service-account-secret.ts';
+import type { Probe } from './nodes/node-monitor.ts';
+import { createBootstrapTokenCleaner } from './identity/bootstrap-token-cleaner.ts';
+import { createCertificateController } from './identity/certificates.ts';
+import { createClusterRoleAggregation } from './identity/cluster-role-aggregation.ts';
+import { createCronJobController } from './workloads/cron-job.ts';
+import { createDaemonSetController } from './workloads/daemon-set.ts';
+import { createDeploymentController } from './workloads/deployment.ts';
+import { createDisruptionController } from './workloads/disruption.ts';
+import { createEndpointSliceMirroringController } from './services/endpoint-slice-mirroring.ts';
+import { createEndpointSliceController } from './services/endpoint-slice.ts';
+import { createEndpointsController } from './services/endpoints.ts';
+import { createGarbageCollector } from './objects/garbage-collector.ts';
+import { type AddressSurroundings, createLoadBalancerController } from './services/load-balancer.ts';
+import { createLocalProvisioner } from './volumes/local-provisioner.ts';
+import { createLocalStorage } from './volumes/local-storage.ts';
+import { createJobController } from './workloads/job.ts';
+import { createLostVolumeNotices } from './volumes/lost-volume.ts';
+import { createNamespaceController } from './objects/namespace.ts';
+import { createNfsProvisioner } from './volumes/nfs-provisioner.ts';
+import { createNodeIpamController } from './nodes/node-ipam.ts';
+import { createNodeLifecycleController } from './nodes/node-lifecycle.ts';
+import { createPodGarbageCollector } from './nodes/pod-gc.ts';
+import { createReplicaSetController, createReplicationController } from './workloads/replica-set.ts';
+import { createResourceClaimController } from './devices/resource-claim.ts';
+import { createResourceQuotaController } from './objects/resource-quota.ts';
+import { createRootCaController } from './identity/root-ca.ts';
+import { createServiceAccountController } from './identity/service-account.ts';
+import { createServiceRangeController } from './services/service-range.ts';
+import { createStatefulSetController } from './workloads/stateful-set.ts';
+import { createStorageMigrator } from './objects/storage-migrator.ts';
+import { createTaintEvictionController } from './nodes/taint-eviction.ts';
+import { createVolumeBinder } from './volumes/volume-binder.ts';
+import {
+  createAttributesClassProtection,
+  createClaimProtection,
+  createVolumeProtection,
+} from './volumes/volume-protection.ts';
+import { createTtlAfterFinishedController } from './workloads/ttl-after-finished.ts';
 
 /** What single controllers need to know. */
 export interface ControllerSettings {

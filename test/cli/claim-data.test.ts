@@ -3,9 +3,9 @@ import type { Node } from '../../src/api/objects.ts';
 import { freeClaim } from '../../src/cli/free-claim.ts';
 import { listDeleted, restoreClaim } from '../../src/cli/deleted-claims.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../src/client/resources.ts';
-import { createLocalProvisioner } from '../../src/controller/local-provisioner.ts';
-import { createClaimProtection } from '../../src/controller/volume-protection.ts';
-import { createVolumeBinder } from '../../src/controller/volume-binder.ts';
+import { createLocalProvisioner } from '../../src/controller/volumes/local-provisioner.ts';
+import { createClaimProtection } from '../../src/controller/volumes/volume-protection.ts';
+import { createVolumeBinder } from '../../src/controller/volumes/volume-binder.ts';
 import { startCluster, type FakeCluster } from '../controller/cluster.ts';
 import { claimOf, classOf, volumeOf } from '../fake/storage-objects.ts';
 

@@ -8,7 +8,7 @@ import {
   resourceClaimTemplates,
   resourceSlices,
 } from '../../src/client/resources.ts';
-import { createResourceClaimController } from '../../src/controller/resource-claim.ts';
+import { createResourceClaimController } from '../../src/controller/devices/resource-claim.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { runScheduler } from '../../src/scheduler/run-scheduler.ts';
 import { startCluster } from '../controller/cluster.ts';

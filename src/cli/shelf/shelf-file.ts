@@ -4,7 +4,7 @@ import { errorText } from '../../api/error-text.ts';
 import { addressCount, formatIpv4, holdsIpv4, parseIpv4, parseIpv4Cidr } from '../../api/ipv4.ts';
 import type { Taint } from '../../api/objects.ts';
 import { parseYaml } from '../../api/yaml.ts';
-import { parsePool } from '../../controller/address-pool-plan.ts';
+import { parsePool } from '../../api/address-pool.ts';
 import { checkSchema } from './check-schema.ts';
 import { SHELF_SCHEMA } from './shelf-schema.ts';
 

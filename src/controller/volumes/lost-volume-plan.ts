@@ -1,0 +1,59 @@
+import { conditionOf } from '../../api/condition.ts';
+import type { Node, PersistentVolume } from '../../api/objects.ts';
+import { annotationOf } from '../../api/persistent-volume.ts';
+import { copiesOf, NODE_COPIED } from '../../api/volume-copies.ts';
+
+const HOSTNAME = 'kubernetes.io/hostname';
+
+/** A pod's claim with its volume. */
+interface Claimed {
+  readonly claim: string;
+  readonly volume: PersistentVolume;
+}
+
+/** The one node that has the volume; undefined when several reach it. */
+export function homeOf({ spec }: PersistentVolume): string | undefined {
+  const [term, ...others] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const place = term?.matchExpressions?.find(({ key, operator }) => key === HOSTNAME && operator === 'In');
+  return others.length === 0 && place?.values?.length === 1 ? place.values[0] : undefined;
+}
+
+/** When the node last copied this; undefined when it never did. */
+function copyTime(node: Node, copies: string): string | undefined {
+  try {
+    const times: unknown = JSON.parse(annotationOf(node, NODE_COPIED) ?? '{}');
+    const time = (times as Readonly<Record<string, unknown>> | null)?.[copies];
+    return typeof time === 'string' ? time : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Where the data is that a pod waits for, in words for its Event; undefined when every board with some is there. */
+export function whereabouts(
+  namespace: string,
+  claims: readonly Claimed[],
+  nodeOf: (hostname: string) => Node | undefined,
+): string | undefined {
+  for (const { claim, volume } of claims) {
+    const home = homeOf(volume);
+    if (home === undefined) continue;
+    const node = nodeOf(home);
+    const ready = node === undefined ? undefined : conditionOf(node, 'Ready');
+    if (ready?.status === 'True') continue;
+    const state =
+      node === undefined
+        ? 'which the cluster does not have any more'
+        : `silent since ${ready?.lastTransitionTime ?? 'it was made'}`;
+    const copied = node === undefined ? undefined : copyTime(node, copiesOf(namespace, claim));
+    const instead =
+      copied === undefined
+        ? `to begin with an empty volume instead: bramble claim free ${claim}`
+        : `to begin with its copy of ${copied} instead: bramble claim free ${claim} --from-copy`;
+    return (
+      `the data of claim "${claim}" is on ${home}, ${state}. The pod starts when that board is back; ` +
+      `${instead} --namespace ${namespace}`
+    );
+  }
+  return undefined;
+}

@@ -1,0 +1,59 @@
+import t from 'tap';
+import type { Service } from '../../../src/api/objects.ts';
+import { notFound } from '../../../src/api/status.ts';
+import { configMaps, coreEvents, services } from '../../../src/client/resources.ts';
+import { createLoadBalancerController } from '../../../src/controller/services/load-balancer.ts';
+import { startCluster } from '../cluster.ts';
+
+const door = (name: string): Service => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { namespace: 'home', name },
+  spec: { type: 'LoadBalancer', ports: [{ port: 80 }] },
+});
+
+void t.test('Services without a class are left to MetalLB once it has a pool for them', async (t) => {
+  const cluster = startCluster(t, [
+    createLoadBalancerController({ whoHas: async () => undefined, apiNames: new Set() }),
+  ]);
+  const { client, clock } = cluster;
+  let pools: readonly object[] | undefined;
+  client.onRequest = () => {
+    if (pools === undefined) throw notFound('ipaddresspools', '');
+    return { items: pools };
+  };
+  const addressOf = async (name: string): Promise<string | undefined> => {
+    await cluster.settle();
+    return (await client.get(services, 'home', name)).status?.loadBalancer?.ingress?.[0]?.ip;
+  };
+  await client.create(configMaps, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'kube-system', name: 'bramble-network' },
+    data: { loadBalancerAddresses: '192.168.1.200-192.168.1.209' },
+  });
+  await client.create(services, door('before'));
+  t.match(await addressOf('before'), /^192\.168\.1\.20/, 'no MetalLB');
+  pools = [];
+  await client.create(services, door('installed'));
+  t.match(await addressOf('installed'), /^192\.168\.1\.20/, 'MetalLB has no pool: nobody else would give one');
+  pools = [{ spec: { autoAssign: false } }, { spec: {} }];
+  await client.create(services, door('left'));
+  t.equal(await addressOf('left'), undefined);
+
+  const taken = await client.get(services, 'home', 'before');
+  const status = { ...taken.status, loadBalancer: { ingress: [{ ip: '192.168.1.50' }] } };
+  await client.update(services, { ...taken, status }, { subresource: 'status' });
+  t.equal(await addressOf('before'), '192.168.1.50', 'what MetalLB takes over it keeps');
+
+  await clock.advance(61_000);
+  await cluster.settle();
+  const said = (await client.list(coreEvents)).items.filter(({ reason }) => reason === 'LeftToMetalLB');
+  t.same(
+    said.map(({ involvedObject }) => involvedObject.name),
+    ['left'],
+  );
+  pools = [{ spec: { autoAssign: false } }];
+  await clock.advance(61_000);
+  t.match(await addressOf('left'), /^192\.168\.1\.20/);
+});
