@@ -13,7 +13,7 @@ export const MAKERS: readonly Maker[] =
 
 /** Makes the JavaScript that a release has. Gives the entry. */
 export function build(folder: string): string {
-  execFileSync('sh', [join(CHECKOUT, 'src/cli/build.sh'), join(folder, 'dist')], { stdio: ['ignore', 2, 2] });
+  execFileSync('sh', [join(CHECKOUT, 'scripts/build.sh'), join(folder, 'dist')], { stdio: ['ignore', 2, 2] });
   symlinkSync(join(CHECKOUT, 'package.json'), join(folder, 'package.json'));
   return join(folder, 'dist/src/main.js');
 }

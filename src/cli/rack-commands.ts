@@ -109,7 +109,7 @@ async function upWithFlags(paths: RackPaths, { memory, ...flags }: UpFlags): Pro
   // An installed package has to do here what npm's script does in a checkout.
   if (isInstalled(CHECKOUT)) {
     const tell = (line: string): void => void process.stderr.write(`${line}\n`);
-    await followProgram(['sh', join(CHECKOUT, 'src/cli/setup.sh')], tell, stop.signal);
+    await followProgram(['sh', join(CHECKOUT, 'scripts/setup.sh')], tell, stop.signal);
   }
   const wanted: Partial<RackOptions> = { ...flags, ...(memory === undefined ? {} : { memoryMib: memory }) };
   await up(paths, wanted, createProgress(process.stderr), stop.signal);

@@ -14,5 +14,5 @@ export function isInstalled(checkout: string): boolean {
  */
 export async function compileCode({ checkout }: RackPaths, signal: AbortSignal): Promise<void> {
   if (isInstalled(checkout)) return;
-  await followProgram(['sh', join(checkout, 'src/cli/build.sh')], () => undefined, signal);
+  await followProgram(['sh', join(checkout, 'scripts/build.sh')], () => undefined, signal);
 }

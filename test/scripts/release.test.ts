@@ -9,7 +9,7 @@ void t.test('release.sh says what it cannot work with, and where it can, before 
   t.teardown(() => rmSync(bin, { recursive: true }));
   writeFileSync(join(bin, 'tar'), '#!/bin/sh\necho "bsdtar 3.7.2 - libarchive 3.7.2"\n', { mode: 0o755 });
   const run = (...args: string[]) =>
-    spawnSync('sh', ['src/cli/release.sh', ...args], {
+    spawnSync('sh', ['scripts/release.sh', ...args], {
       encoding: 'utf8',
       timeout: 20_000,
       env: { ...process.env, PATH: `${bin}:${process.env['PATH']}` },
@@ -26,7 +26,7 @@ void t.test('setup.sh says what it takes on a machine that it cannot set up', (t
   t.teardown(() => rmSync(bin, { recursive: true }));
   writeFileSync(join(bin, 'uname'), '#!/bin/sh\necho Darwin arm64\n', { mode: 0o755 });
   const env = { ...process.env, PATH: `${bin}:${process.env['PATH']}` };
-  const { status, stderr } = spawnSync('sh', ['src/cli/setup.sh', '--build'], { encoding: 'utf8', env });
+  const { status, stderr } = spawnSync('sh', ['scripts/setup.sh', '--build'], { encoding: 'utf8', env });
   t.equal(status, 1);
   t.equal(stderr, 'setup: this takes Linux on x86_64 or arm64 (aarch64): here is Darwin arm64\n');
   t.end();

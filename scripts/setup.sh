@@ -1,11 +1,11 @@
 #!/bin/sh
 # Installs what the rack needs and this machine lacks, on Debian 12/13 and Raspberry Pi OS; says nothing when nothing is
 # missing.
-#   sh src/cli/setup.sh [--test | --build]
+#   sh scripts/setup.sh [--test | --build]
 #     --test    what the tests want besides
 #     --build   npm packages and generated schemas alone: compiling needs no rack, and any user may do it
 set -eu
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/.."
 
 fail() {
   echo "setup: $*" >&2
@@ -13,7 +13,7 @@ fail() {
 }
 
 # Two at once (`up` in one window, `test` in another) would install over each other.
-exec 9<src/cli/setup.sh
+exec 9<scripts/setup.sh
 flock 9
 
 # A program that must be there, and the package that brings it. Ansible and kubectl come with the boards' own Debian tree.
@@ -87,7 +87,7 @@ if [ ! -e node_modules/.package-lock.json ] || [ package-lock.json -nt node_modu
     npm install --no-save --no-audit --no-fund --loglevel=error >&2 || fail "npm install failed"
 fi
 
-sh src/cli/link-node.sh
+sh scripts/link-node.sh
 
 schemas=src/api/schema
 if [ ! -e $schemas/definitions.json ] || [ $schemas/generate.ts -nt $schemas/definitions.json ] ||

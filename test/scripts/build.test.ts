@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
 
-const BUILD = join(import.meta.dirname, '../../src/cli/build.ts');
+const BUILD = join(import.meta.dirname, '../../scripts/build.ts');
 const run = promisify(execFile);
 
 void t.test('build.ts makes code that stands without packages: each part loads, and finds its data', async (t) => {

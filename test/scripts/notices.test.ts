@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import t from 'tap';
-import { notices, packagesOf } from '../../src/cli/notices.ts';
+import { notices, packagesOf } from '../../scripts/notices.ts';
 
 void t.test('packagesOf() names each package once, also one inside another', (t) => {
   const files = [

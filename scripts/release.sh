@@ -1,9 +1,9 @@
 #!/bin/sh
 # Makes the release that the playbook copies to boards: dist/bramble-ARCH.tar.gz, with the JavaScript, the licences of the
 # packages in it, the Node that runs it, playbook and units.
-#   sh src/cli/release.sh [arm64|x64]     (default: arm64, what a Pi is)
+#   sh scripts/release.sh [arm64|x64]     (default: arm64, what a Pi is)
 set -eu
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/.."
 arch=${1:-arm64}
 mkdir -p dist
 case $arch in arm64 | x64) ;; *)
@@ -26,7 +26,7 @@ fi
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 chmod 755 "$stage" # becomes /opt/bramble
-sh src/cli/build.sh "$stage/dist" >&2
+sh scripts/build.sh "$stage/dist" >&2
 cp -r package.json package-lock.json .npmrc LICENSE README.md hardware.md ansible systemd "$stage/" 2>/dev/null || true
 # Scripts of packages are for the machine they run on, which is another than this. Not `npm ci`: see setup.sh.
 (cd "$stage" && npm install --no-save --omit=dev --os=linux --cpu="$arch" --ignore-scripts --no-audit --no-fund \

@@ -8,9 +8,9 @@ import { notices, packagesOf } from './notices.ts';
  * process loads those that it needs, and holds some MB less than with a file per module. Names and lines stay as they are,
  * so that the traces of failures can be read. Types are not checked: `npm run check` does that.
  *
- *   node src/cli/build.ts [folder]     (default: dist)
+ *   node scripts/build.ts [folder]     (default: dist)
  */
-const CHECKOUT = join(import.meta.dirname, '../..');
+const CHECKOUT = join(import.meta.dirname, '..');
 /** Data, and where src/api/schema/load.ts looks for it when its code is in a file of `src/`. */
 const DATA = {
   'src/api/schema/definitions.json': 'src/definitions.json',
