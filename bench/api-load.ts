@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { issue } from '../src/pki/pki.ts';
-import type { TwinCluster } from '../test/cli/twin-cluster.ts';
+import type { TwinCluster } from '../test/cli/twin/twin-cluster.ts';
 import { cpuSeconds } from './cpu-seconds.ts';
 
 /** One request to an API server. */

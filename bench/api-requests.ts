@@ -1,4 +1,4 @@
-import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin-cluster.ts';
+import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin/twin-cluster.ts';
 import { MAKERS, openReleasedCluster } from './build.ts';
 import { installKinds } from './definitions.ts';
 import { ApiLoad, applyDeployment, type Ask, each, makeServiceAccount, MERGE, PODS_PATH, webPod } from './api-load.ts';

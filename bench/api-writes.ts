@@ -1,4 +1,4 @@
-import { startApiServer, startStore, type Maker } from '../test/cli/twin-cluster.ts';
+import { startApiServer, startStore, type Maker } from '../test/cli/twin/twin-cluster.ts';
 import { openReleasedCluster } from './build.ts';
 import {
   ApiLoad,

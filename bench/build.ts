@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Maker, openTwinCluster, type TwinCluster } from '../test/cli/twin-cluster.ts';
+import { type Maker, openTwinCluster, type TwinCluster } from '../test/cli/twin/twin-cluster.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..');
 let released: string | undefined;

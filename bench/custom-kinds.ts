@@ -1,4 +1,4 @@
-import { startApiServer, startStore, type Maker } from '../test/cli/twin-cluster.ts';
+import { startApiServer, startStore, type Maker } from '../test/cli/twin/twin-cluster.ts';
 import { ApiLoad } from './api-load.ts';
 import { MAKERS, openReleasedCluster } from './build.ts';
 import { cpuSeconds, processOn, residentMib } from './cpu-seconds.ts';

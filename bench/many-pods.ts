@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin-cluster.ts';
+import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin/twin-cluster.ts';
 import { openReleasedCluster } from './build.ts';
 import { ApiLoad, each, makeServiceAccount, PODS_PATH, webPod } from './api-load.ts';
 import { processOn, processWith, residentMib } from './cpu-seconds.ts';

@@ -11,7 +11,7 @@ import {
   twin,
   type Maker,
   type TwinCluster,
-} from '../test/cli/twin-cluster.ts';
+} from '../test/cli/twin/twin-cluster.ts';
 import { ApiLoad, each, MERGE } from './api-load.ts';
 import { isApart } from './apart.ts';
 import { build } from './build.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiClient } from '../src/client/api-client.ts';
 import { coreEvents, pods } from '../src/client/resources.ts';
-import { startApiServer, startScheduler, startStore, type Maker } from '../test/cli/twin-cluster.ts';
+import { startApiServer, startScheduler, startStore, type Maker } from '../test/cli/twin/twin-cluster.ts';
 import { until } from '../test/controller/real-cluster.ts';
 import { each } from './api-load.ts';
 import { MAKERS, openReleasedCluster } from './build.ts';

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
-import { restartWithSettings } from './cli/own-settings.ts';
-import { PARTS } from './cli/parts.ts';
+import { restartWithSettings } from './cli/twin/own-settings.ts';
+import { PARTS } from './board/parts.ts';
 
 const TWINS = ['store', 'apiserver', 'scheduler', 'controller-manager'];
 /**

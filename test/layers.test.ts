@@ -1,35 +1,64 @@
 import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import t from 'tap';
+
+/** What every part may import: Kubernetes' objects, and what a process is made of. */
+const GROUND = ['api', 'process'];
+/** The parts, which meet in the API and never import each other. */
+const PARTS = [
+  'apiserver',
+  'scheduler',
+  'controller',
+  'kubelet',
+  'proxy',
+  'network',
+  'ingress',
+  'provisioner',
+  'health',
+];
+/** What the parts that act on a board may import. */
+const ON_BOARD = [...GROUND, 'client', 'host', 'wire'];
 
 /** Each folder of src/, bottom up, and the folders it may import. This table is the diagram in src/README.md. */
 const LAYERS: Record<string, readonly string[]> = {
-  api: [],
+  protobuf: [],
   raft: [],
   nft: [],
-  host: ['api', 'nft'],
-  store: ['raft', 'host'],
-  apiserver: ['api', 'store', 'host'],
-  client: ['api', 'host'],
-  scheduler: ['api', 'client', 'host'],
-  controller: ['api', 'client', 'host'],
-  kubelet: ['api', 'client', 'host'],
-  proxy: ['api', 'client', 'nft', 'host'],
-  network: ['api', 'client', 'nft', 'host'],
-  provisioner: ['api', 'client', 'host'],
-  health: ['api', 'client', 'host'],
-  bootstrap: ['api', 'client', 'store', 'host'],
-  rack: ['host'],
+  pki: [],
+  process: [],
+  images: [],
+  api: ['protobuf'],
+  settings: ['api'],
+  wire: [...GROUND, 'protobuf'],
+  host: [...GROUND, 'protobuf', 'wire', 'nft'],
+  store: ['raft', 'process', 'protobuf', 'wire', 'host'],
+  apiserver: [...GROUND, 'protobuf', 'wire', 'pki', 'store'],
+  client: [...GROUND, 'wire'],
+  // Scheduler and controllers act through the API, never on a machine.
+  scheduler: [...GROUND, 'client'],
+  controller: [...GROUND, 'client', 'wire', 'pki'],
+  kubelet: [...ON_BOARD, 'protobuf'],
+  proxy: [...ON_BOARD, 'nft'],
+  network: [...ON_BOARD, 'nft'],
+  ingress: [...ON_BOARD, 'pki'],
+  provisioner: ON_BOARD,
+  health: ON_BOARD,
+  bootstrap: [...ON_BOARD, 'pki', 'settings', 'store'],
+  shelf: [...ON_BOARD, 'pki', 'settings', 'images', 'bootstrap', 'provisioner', 'health'],
+  board: [...ON_BOARD, ...PARTS, 'pki', 'settings', 'store', 'bootstrap', 'shelf'],
+  rack: ['process', 'host', 'images'],
+  cli: [...ON_BOARD, ...PARTS, 'pki', 'settings', 'store', 'bootstrap', 'shelf', 'board', 'rack'],
 };
+/** Folders that start the store; all others know its client alone. */
+const STORE_OWNERS = ['store', 'board', 'cli'];
 
 /** Files of the store that the API server and bootstrap may import: the client side of its seam, nothing of the server. */
 const STORE_CLIENT = /store\/(client\/|etcd-api)/;
 
-/** Files of host/ that scheduler and controllers may import: they act through the API, not on a machine. */
-const HOST_OF_DECIDERS = /host\/(clock|log|metrics|pki|run-together|tcp-probe|until-aborted)\.ts$/;
-
 /** Code that only decides: no disk, network, clock, process or chance. */
 const PURE = [
   'api/**/*.ts',
+  'protobuf/*.ts',
   'raft/**/*.ts',
   'nft/**/*.ts',
   'store/mvcc/*.ts',
@@ -37,7 +66,7 @@ const PURE = [
   'apiserver/openapi/{document-v2,document-v3,gnostic,operations,reachable}.ts',
   'scheduler/plugin/*.ts',
   'scheduler/{config,group-selector,node-info,pod-info,topology-constraint}.ts',
-  'controller/*-{plan,rules,graph,health,status}.ts',
+  'controller/*/*-{plan,rules,graph,health,status}.ts',
   'kubelet/{pod,init,resize}-actions.ts',
   'kubelet/status/{pod-phase,pod-conditions,pod-status,container-statuses}.ts',
   'kubelet/{node/node-object,container/container-config}.ts',
@@ -46,7 +75,7 @@ const PURE = [
   'health/health-rules.ts',
   'network/{cni-config,masquerade-table,pod-routes}.ts',
   'network/load-balancer/{address-table,holder-plan}.ts',
-  'network/ingress/{haproxy-config,route-options,route-plan}.ts',
+  'ingress/{haproxy-config,route-options,route-plan}.ts',
   'network/dns/{cluster-zone,packet,reverse-name,service-record,wire}.ts',
 ];
 const PURE_EXCEPT = [
@@ -61,19 +90,29 @@ const IMPURE = /from 'node:(?!assert|buffer|util')|Date\.now|Math\.random|setTim
 /** Libraries that more than one file may know: the command line is spread over the commands. */
 const LIBRARIES_OF_MANY = ['commander'];
 
+void t.test('the table knows each folder of src/, and no other', (t) => {
+  const folders = globSync('src/*/*').map((path) => path.split('/')[1] ?? '');
+  t.same([...new Set(folders)].toSorted(), Object.keys(LAYERS).toSorted());
+  t.end();
+});
+
 void t.test('src/ imports only downwards', (t) => {
   for (const file of globSync('src/*/**/*.ts')) {
     const layer = file.split('/')[1] ?? '';
-    const text = readFileSync(file, 'utf8');
-    for (const [, path = '', target = ''] of text.matchAll(/from '((?:\.\.\/)+([a-z]+)\/[^']+)'/g)) {
-      const inside = target === layer || !(target in LAYERS) || !(layer in LAYERS);
-      if (!inside) t.ok(LAYERS[layer]?.includes(target), `${file} may import ${target}`);
-      if (target === 'store' && layer !== 'store' && layer in LAYERS)
+    for (const [, path = ''] of readFileSync(file, 'utf8').matchAll(/(?:from |import ?\(?)'(\.\.\/[^']+)'/g)) {
+      const target = join(dirname(file), path).split('/')[1] ?? '';
+      if (target === layer) continue;
+      t.ok(LAYERS[layer]?.includes(target), `${file} may import ${target}`);
+      if (target === 'store' && !STORE_OWNERS.includes(layer))
         t.match(path, STORE_CLIENT, `${file} imports of the store only its client`);
-      if (target === 'host' && (layer === 'scheduler' || layer === 'controller'))
-        t.match(path, HOST_OF_DECIDERS, `${file} acts through the API`);
     }
   }
+  t.end();
+});
+
+void t.test('shelf/ returns data and never prints', (t) => {
+  for (const file of globSync('src/shelf/**/*.ts'))
+    t.notMatch(readFileSync(file, 'utf8'), /process\.std(out|err)|console\./, file);
   t.end();
 });
 

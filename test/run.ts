@@ -25,7 +25,7 @@ interface Counts {
 }
 
 /** Folders whose tests start servers, containers or networks; the others go beside a rack that is being made. */
-const PEERS = /\/(sim|store|contract|kubelet|proxy|network|apiserver)\//;
+const PEERS = /\/(sim|store|contract|kubelet|proxy|network|ingress|apiserver)\//;
 /** One test's own limit; tap's is 30 s, too short on a loaded board. */
 const ENV = {
   TAP_TIMEOUT: '300',

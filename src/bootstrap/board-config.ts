@@ -33,7 +33,7 @@ export interface BoardConfig {
   readonly clusterDomain: string;
   /** More names or addresses that the API's certificate is good for. */
   readonly apiNames: readonly string[];
-  /** On control boards: flags of kube-apiserver, as `--oidc-issuer-url=…` (cli/api-server-flags.ts). */
+  /** On control boards: flags of kube-apiserver, as `--oidc-issuer-url=…` (board/flags/api-server-flags.ts). */
   readonly apiServerFlags: readonly string[];
 }
 

@@ -12,9 +12,9 @@ import { secrets } from '../client/resources.ts';
 import { silentLog } from '../process/log.ts';
 import { findOwnAddress } from '../host/own-address.ts';
 import { publicKeyHash } from '../pki/pki.ts';
-import { API_PORT, LOCAL_API } from './board.ts';
-import { adminKubeconfig } from './kubeconfig.ts';
-import { PARTS } from './parts.ts';
+import { API_PORT, LOCAL_API } from '../board/board.ts';
+import { adminKubeconfig } from '../bootstrap/kubeconfig.ts';
+import { PARTS } from '../board/parts.ts';
 import { userAgent } from '../api/version.ts';
 
 /** Adds what runs on a board: its parts, and what an administrator types there. */

@@ -2,9 +2,10 @@ import type { Command } from 'commander';
 import { boardFiles } from '../bootstrap/board-files.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { asAdministrator } from './board-commands.ts';
-import { copyClaim, listClaimCopies } from './claim-copies.ts';
-import { listDeleted, restoreClaim } from './deleted-claims.ts';
-import { freeClaim } from './free-claim.ts';
+import { copyClaim, listClaimCopies } from '../shelf/claims/claim-copies.ts';
+import { listDeleted, restoreClaim } from '../shelf/claims/deleted-claims.ts';
+import { freeClaim } from '../shelf/claims/free-claim.ts';
+import { table } from './table.ts';
 import { withClient } from './with-client.ts';
 
 interface Flags {
@@ -33,9 +34,13 @@ export function registerClaimCommands(program: Command): void {
     .option('--from-copy', 'begin with the last copy instead')
     .option('--to <board>', 'the board that gets the copy (default: the one with the most room)');
   add('restore <claim>', 'take back the data of a claim that was deleted in the last days', restoreClaim);
-  add('deleted', 'list deleted volumes of all namespaces whose data is still there', listDeleted);
+  add('deleted', 'list deleted volumes of all namespaces whose data is still there', async (client) =>
+    table(['NAMESPACE', 'CLAIM', 'SIZE', 'BOARD', 'DELETED'], await listDeleted(client)),
+  );
   add('copy <claim>', 'copy the data now', copyClaim);
-  add('copies <claim>', 'list the copies that there are', listClaimCopies);
+  add('copies <claim>', 'list the copies that there are', async (client, name, flags) =>
+    table(['COPY', 'TIME'], await listClaimCopies(client, name, flags)),
+  );
 }
 
 async function run(flags: Flags, act: (client: ApiClient) => Promise<string>): Promise<void> {

@@ -1,16 +1,16 @@
 import { Command } from 'commander';
 import { registerBoardCommands } from './board-commands.ts';
 import { registerClaimCommands } from './claim-commands.ts';
-import { registerDoctorCommand } from './doctor/doctor-command.ts';
+import { registerDoctorCommand } from './doctor-command.ts';
 import { registerEncryptionCommands } from './encryption-commands.ts';
 import { registerDrainCommands } from './drain-command.ts';
-import { registerFlashCommand } from './flash/flash-command.ts';
+import { registerFlashCommand } from './flash-command.ts';
 import { registerHardwareCommand } from './hardware-command.ts';
-import { registerImageCommand } from './image/image-command.ts';
+import { registerImageCommand } from './image-command.ts';
 import { registerRackCommands } from './rack-commands.ts';
-import { registerInventoryCommand } from './shelf/inventory-command.ts';
-import { registerStatusCommand } from './shelf/status-command.ts';
-import { registerTwinCommands } from './twin-commands.ts';
+import { registerInventoryCommand } from './inventory-command.ts';
+import { registerStatusCommand } from './status-command.ts';
+import { registerTwinCommands } from './twin/twin-commands.ts';
 
 /** What people type: one subcommand per part, and those for the rack. */
 export async function runCommandLine(): Promise<void> {

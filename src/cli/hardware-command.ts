@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { type BoardInventory, readInventory } from '../health/board-inventory.ts';
-import { inGb } from './flash/write-card.ts';
+import { inGb } from '../shelf/card/write-card.ts';
 import { table } from './table.ts';
 
 /** Adds `bramble hardware`. */

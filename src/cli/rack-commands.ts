@@ -16,7 +16,7 @@ import { readState } from '../rack/rack-state.ts';
 import type { RackState } from '../rack/rack-state.ts';
 import { boardStatuses, storeMembers } from '../rack/rack-status.ts';
 import { removeRack } from '../rack/remove-rack.ts';
-import { PACKAGE_FOLDER as CHECKOUT } from './package-folder.ts';
+import { PACKAGE_FOLDER as CHECKOUT } from '../host/package-folder.ts';
 import { createProgress } from './progress.ts';
 import { rackStatusText } from './rack-status-text.ts';
 import { up } from './up.ts';

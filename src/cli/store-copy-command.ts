@@ -11,7 +11,7 @@ export function registerStoreCopy(store: Command): void {
         import('./board-commands.ts'),
         import('../bootstrap/board-files.ts'),
         import('../bootstrap/board-config.ts'),
-        import('./store-copies.ts'),
+        import('../board/store-copies.ts'),
       ]);
       const files = boardFiles();
       const { name } = await loadBoardConfig(files.config);

@@ -7,7 +7,7 @@ export function registerStoreMember(store: Command): void {
     .description('say this control board’s name and place in the store, as --initial-cluster wants them')
     .action(async () => {
       const [{ openBoard }, { memberUrls }, { createLog }] = await Promise.all([
-        import('./board.ts'),
+        import('../board/board.ts'),
         import('../bootstrap/join-store.ts'),
         import('../process/log.ts'),
       ]);

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { split } from './flag-values.ts';
+import { split } from '../board/flags/flag-values.ts';
 
 interface RestoreFlags {
   readonly dataDir: string;

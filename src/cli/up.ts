@@ -10,7 +10,7 @@ import type { RackPaths } from '../rack/rack-paths.ts';
 import { readState, writeState } from '../rack/rack-state.ts';
 import { waitForVoters } from '../rack/rack-status.ts';
 import { refuseOtherRack, runningBoards, startBoards } from '../rack/start-boards.ts';
-import type { Progress } from './progress.ts';
+import type { Progress } from '../shelf/progress.ts';
 
 /**
  * Brings the rack up until every board is a Node that is Ready. A rack that is up stays as it is, and so do boards whose

@@ -2,14 +2,12 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { exec } from '../host/exec.ts';
 import { debianArchitecture } from './base-tree.ts';
-import { ociArchive } from './oci-archive.ts';
-import type { Image } from './oci-archive.ts';
-import { pauseProgram } from './pause-program.ts';
+import { ociArchive } from '../images/oci-archive.ts';
+import type { Image } from '../images/oci-archive.ts';
+import { PAUSE_IMAGE, pauseImage } from '../images/pause-image.ts';
 import type { RackPaths } from './rack-paths.ts';
-import type { TarEntry } from './tar.ts';
+import type { TarEntry } from '../images/tar.ts';
 
-/** The sandbox image, by the name that containerd's configuration has for it. */
-export const PAUSE_IMAGE = 'registry.k8s.io/pause:3.10';
 export const BUSYBOX_IMAGE = 'docker.io/library/busybox:1';
 
 /** The images that work without a registry. */
@@ -25,16 +23,6 @@ export async function makeImages(paths: RackPaths, base: string, signal: AbortSi
   ];
   await mkdir(dirname(paths.images), { recursive: true });
   await writeFile(paths.images, ociArchive(images));
-}
-
-/** The image of the pods' first container, for boards that reach no registry. */
-export function pauseImage(architecture: 'amd64' | 'arm64'): Image {
-  return {
-    name: PAUSE_IMAGE,
-    architecture,
-    layer: [{ name: 'pause', kind: 'file', mode: 0o755, content: pauseProgram(architecture) }],
-    entrypoint: ['/pause'],
-  };
 }
 
 /**

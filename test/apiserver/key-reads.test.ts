@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import t from 'tap';
 import { KeyReads } from '../../src/apiserver/storage/key-reads.ts';
 import { EtcdClient } from '../../src/store/client/etcd-client.ts';
-import { openTwinCluster, startStore } from '../cli/twin-cluster.ts';
+import { openTwinCluster, startStore } from '../cli/twin/twin-cluster.ts';
 import { until } from '../store/store-cluster.ts';
 
 const { signal } = new AbortController();

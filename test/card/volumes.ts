@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PAUSE_IMAGE } from '../../src/rack/rack-images.ts';
+import { PAUSE_IMAGE } from '../../src/images/pause-image.ts';
 import type { Board } from './board.ts';
 import { type Home, ROUTER } from './home-network.ts';
 

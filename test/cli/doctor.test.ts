@@ -2,8 +2,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t, { type Test } from 'tap';
 import { boardFiles } from '../../src/bootstrap/board-files.ts';
-import { boardChecks } from '../../src/cli/doctor/board-checks.ts';
-import { type Diagnosis, examine } from '../../src/cli/doctor/doctor-command.ts';
+import { boardChecks } from '../../src/board/doctor/board-checks.ts';
+import { type Diagnosis, examine } from '../../src/cli/doctor-command.ts';
 import { createAuthority } from '../../src/pki/pki.ts';
 
 const FOUND = ['conntrack', 'nft', 'runc'].map((name) => `usr/sbin/${name}`);

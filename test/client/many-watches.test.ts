@@ -2,7 +2,7 @@ import t from 'tap';
 import { createInformer } from '../../src/client/informer.ts';
 import { configMaps } from '../../src/client/resources.ts';
 import { silentLog as log } from '../../src/process/log.ts';
-import { openTwinCluster, startApiServer, startStore } from '../cli/twin-cluster.ts';
+import { openTwinCluster, startApiServer, startStore } from '../cli/twin/twin-cluster.ts';
 import { until } from '../controller/real-cluster.ts';
 
 // The garbage collector watches every kind, and an API server lets a connection have 250 streams.

@@ -10,9 +10,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exec } from '../../src/host/exec.ts';
 import { debianArchitecture } from '../../src/rack/base-tree.ts';
-import { ociArchive } from '../../src/rack/oci-archive.ts';
-import type { Image } from '../../src/rack/oci-archive.ts';
-import type { TarEntry } from '../../src/rack/tar.ts';
+import { ociArchive } from '../../src/images/oci-archive.ts';
+import type { Image } from '../../src/images/oci-archive.ts';
+import type { TarEntry } from '../../src/images/tar.ts';
 import { debianBin, fetchDebianPrograms } from '../debian-programs.ts';
 
 /** Packages of the agnhost image whose programs tests call. */

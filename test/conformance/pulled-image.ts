@@ -5,7 +5,7 @@
  *   node test/conformance/pulled-image.ts | tar -x -C <folder>
  */
 import { debianArchitecture } from '../../src/rack/base-tree.ts';
-import { ociArchive } from '../../src/rack/oci-archive.ts';
+import { ociArchive } from '../../src/images/oci-archive.ts';
 
 process.stdout.write(
   ociArchive([

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { exec, execAny } from '../../src/host/exec.ts';
 import { GrpcChannel } from '../../src/wire/grpc/grpc-channel.ts';
 import { debianArchitecture } from '../../src/rack/base-tree.ts';
-import { ociArchive } from '../../src/rack/oci-archive.ts';
+import { ociArchive } from '../../src/images/oci-archive.ts';
 import { BUSYBOX_IMAGE, busyboxFiles } from '../../src/rack/rack-images.ts';
 import { debianBin } from '../debian-programs.ts';
 

@@ -2,7 +2,7 @@ import { chmod, copyFile, cp, mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { exec, execAny } from '../../src/host/exec.ts';
 import { debianArchitecture } from '../../src/rack/base-tree.ts';
-import { type Image, ociArchive } from '../../src/rack/oci-archive.ts';
+import { type Image, ociArchive } from '../../src/images/oci-archive.ts';
 
 /**
  * What plays the apps' programs: busybox, kubectl, openssl, mount and Python with the scripts of `player/`, and what the

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import t from 'tap';
-import { ociArchive } from '../../src/rack/oci-archive.ts';
-import { tar } from '../../src/rack/tar.ts';
-import type { TarEntry } from '../../src/rack/tar.ts';
+import { ociArchive } from '../../src/images/oci-archive.ts';
+import { tar } from '../../src/images/tar.ts';
+import type { TarEntry } from '../../src/images/tar.ts';
 
 const entries: TarEntry[] = [
   { name: 'tmp', kind: 'folder', mode: 0o1777 },

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { pauseProgram } from '../../src/rack/pause-program.ts';
+import { pauseProgram } from '../../src/images/pause-program.ts';
 
 const architecture = process.arch === 'arm64' ? 'arm64' : 'amd64';
 

@@ -12,7 +12,7 @@ import { openMember, readIdentity } from '../../src/store/open-member.ts';
 import { type RestoreOptions, restoreSnapshot } from '../../src/store/restore-snapshot.ts';
 import { StateMachine } from '../../src/store/state-machine.ts';
 
-// What is made of etcd's own snapshots is in test/cli/etcdctl.test.ts.
+// What is made of etcd's own snapshots is in test/cli/twin/etcdctl.test.ts.
 
 const LEASE = 7n;
 const PEERS = ['http://10.0.0.1:2380', 'http://10.0.0.2:2380'];

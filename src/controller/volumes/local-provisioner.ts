@@ -22,7 +22,7 @@ import { referenceTo } from '../../client/event-recorder.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../client/resources.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, queueEach, splitKey } from '../controller.ts';
-import { freeBytes, growth, localVolume, refusal, withWishes } from './local-volume-plan.ts';
+import { freeBytes, growth, localVolume, refusal, withWishes } from '../../api/local-volume-plan.ts';
 import { BY_NODE, deleteReleased } from './provisioned-volumes.ts';
 
 /**

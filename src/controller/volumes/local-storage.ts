@@ -6,7 +6,7 @@ import { ignoring } from '../../api/status.ts';
 import { csiDrivers, csiStorageCapacities, nodes, persistentVolumes, storageClasses } from '../../client/resources.ts';
 import { type CreateController, queuedController } from '../controller.ts';
 import { BY_NODE } from './provisioned-volumes.ts';
-import { freeBytes } from './local-volume-plan.ts';
+import { freeBytes } from '../../api/local-volume-plan.ts';
 
 /** Key of the class and its driver; no Node has this name. */
 const CLASS = '/';

@@ -1,21 +1,13 @@
 import { conditionOf } from '../../api/condition.ts';
+import { homeOf } from '../../api/local-volume-plan.ts';
 import type { Node, PersistentVolume } from '../../api/objects.ts';
 import { annotationOf } from '../../api/persistent-volume.ts';
 import { copiesOf, NODE_COPIED } from '../../api/volume-copies.ts';
-
-const HOSTNAME = 'kubernetes.io/hostname';
 
 /** A pod's claim with its volume. */
 interface Claimed {
   readonly claim: string;
   readonly volume: PersistentVolume;
-}
-
-/** The one node that has the volume; undefined when several reach it. */
-export function homeOf({ spec }: PersistentVolume): string | undefined {
-  const [term, ...others] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-  const place = term?.matchExpressions?.find(({ key, operator }) => key === HOSTNAME && operator === 'In');
-  return others.length === 0 && place?.values?.length === 1 ? place.values[0] : undefined;
 }
 
 /** When the node last copied this; undefined when it never did. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
 import { formatYaml } from '../../../src/api/yaml.ts';
-import { twin } from '../../cli/twin-cluster.ts';
+import { twin } from '../../cli/twin/twin-cluster.ts';
 import { startRealCluster } from '../../controller/real-cluster.ts';
 
 /** Helm 4 as people use it, with the chart that `helm create` makes: the PATH's, or the one of BRAMBLE_TWIN_DIR. */

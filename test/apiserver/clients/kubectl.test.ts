@@ -10,7 +10,7 @@ import { KUBECTL_COMMANDS, type KubectlCommand } from './kubectl-commands.ts';
 
 /**
  * Every kubectl on this machine does the same day's work before our API server and controllers: those of Debian 12 and 13
- * and, where BRAMBLE_TWIN_DIR has one, the one of Kubernetes itself (test/cli/README.md).
+ * and, where BRAMBLE_TWIN_DIR has one, the one of Kubernetes itself (test/cli/twin/README.md).
  */
 
 const COMMAND_TIMEOUT_MS = 90_000;

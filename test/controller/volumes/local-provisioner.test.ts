@@ -8,7 +8,7 @@ import {
   storageClasses,
 } from '../../../src/client/resources.ts';
 import { createLocalProvisioner } from '../../../src/controller/volumes/local-provisioner.ts';
-import { roomiest } from '../../../src/controller/volumes/local-volume-plan.ts';
+import { roomiest } from '../../../src/api/local-volume-plan.ts';
 import { claimOf, classOf, volumeOf } from '../../fake/storage-objects.ts';
 import { startCluster } from '../cluster.ts';
 

@@ -10,7 +10,7 @@ import { silentLog } from '../../../src/process/log.ts';
 import { readCertificate } from '../../../src/pki/pki.ts';
 import type { AcmeSettings } from '../../../src/ingress/acme/acme-settings.ts';
 import { CertificateKeeper } from '../../../src/ingress/acme/certificate-keeper.ts';
-import { twin } from '../../cli/twin-cluster.ts';
+import { twin } from '../../cli/twin/twin-cluster.ts';
 import { FakeAcmeAuthority, type Proofs } from '../../fake/acme-authority.ts';
 import { createFakeApiClient, type FakeApiClient } from '../../fake/api-client.ts';
 import { type Authority, startPebble } from './pebble.ts';
@@ -64,7 +64,7 @@ const AUTHORITIES = [
     name: 'Pebble',
     start: startPebble,
     refusal: 'The key authorization file .* "the router"',
-    skip: existsSync(twin('pebble')) ? false : 'needs pebble in BRAMBLE_TWIN_DIR: see test/cli/README.md',
+    skip: existsSync(twin('pebble')) ? false : 'needs pebble in BRAMBLE_TWIN_DIR: see test/cli/twin/README.md',
   },
 ];
 

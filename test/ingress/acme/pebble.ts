@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import packet, { type Answer } from 'dns-packet';
-import { openTwinCluster, twin } from '../../cli/twin-cluster.ts';
+import { openTwinCluster, twin } from '../../cli/twin/twin-cluster.ts';
 import { until } from '../../controller/real-cluster.ts';
 import type { Proofs } from '../../fake/acme-authority.ts';
 import { freePort } from '../../fake/free-port.ts';

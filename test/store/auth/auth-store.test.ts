@@ -9,7 +9,7 @@ import { StateMachine } from '../../../src/store/state-machine.ts';
 
 const PLAIN = { prevKv: false, ignoreValue: false, ignoreLease: false };
 
-// What users see of it is in test/cli/etcdctl.test.ts.
+// What users see of it is in test/cli/twin/etcdctl.test.ts.
 
 const user = (name: string) => ({ userAdd: { name, password: '', hashedPassword: 'aGFzaA==', options: undefined } });
 const grant = (name: string, permType: number, key: string, rangeEnd = '') => ({

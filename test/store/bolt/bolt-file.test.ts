@@ -1,7 +1,7 @@
 import t from 'tap';
 import { type BoltEntry, boltFile } from '../../../src/store/bolt/bolt-file.ts';
 
-// What etcd's own tools make of such a file is in test/cli/etcdctl.test.ts.
+// What etcd's own tools make of such a file is in test/cli/twin/etcdctl.test.ts.
 
 const PAGE = 4096;
 

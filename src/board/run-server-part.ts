@@ -1,0 +1,295 @@
+import { join } from 'node:path';
+import { runApiServer } from '../apiserver/run-apiserver.ts';
+import { type ControlKeys, readControlKeys } from '../bootstrap/authorities.ts';
+import { sharedApiNames } from '../bootstrap/board-certificates.ts';
+import { keyPair } from '../bootstrap/board-files.ts';
+import { labelControlBoard } from '../bootstrap/control-label.ts';
+import { announcementOf } from '../bootstrap/discovery.ts';
+import { storeClientTls } from '../bootstrap/join.ts';
+import { promoteWhenReady, readStoreMember, type StoreMember, writeStoreMember } from '../bootstrap/join-store.ts';
+import { publishCluster } from '../bootstrap/publish.ts';
+import { runSettingsPublisher } from '../bootstrap/publish-settings.ts';
+import { runCertificateRenewal } from '../bootstrap/renew-certificates.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { createEventRecorder } from '../client/event-recorder.ts';
+import { runLeaderElection } from '../client/leader-election.ts';
+import { createLeaderMetrics } from '../client/leader-metrics.ts';
+import { runControllers } from '../controller/run-controllers.ts';
+import { systemClock } from '../process/clock.ts';
+import { runAnnouncer } from '../host/mdns.ts';
+import { collectProcessMetrics, MetricRegistry } from '../process/metrics.ts';
+import { createNetLinks } from '../host/net-links.ts';
+import { publicKeyHash } from '../pki/pki.ts';
+import { runTogether, type Runnable } from '../process/run-together.ts';
+import { untilAborted } from '../process/until-aborted.ts';
+import { runFloatingAddress } from '../network/floating-address.ts';
+import { runIngress } from '../ingress/run-ingress.ts';
+import { runScheduler } from '../scheduler/run-scheduler.ts';
+import { EtcdClient } from '../store/client/etcd-client.ts';
+import { parseServerFlags } from './flags/api-server-flags.ts';
+import { API_PORT, type Board, serverIdentity } from './board.ts';
+import { localClient } from './local-client.ts';
+import { HEALTH_PATHS, runPartServer } from './part-server.ts';
+import { runStoreCopies } from './store-copies.ts';
+import { addressWatch } from './watch-address.ts';
+import { userAgent } from '../api/version.ts';
+
+const LOCAL_STORE = 'https://127.0.0.1:2379';
+/** Upstream's: `kube-scheduler --secure-port`, and that of kube-controller-manager. */
+const SCHEDULER_PORT = 10_259;
+const CONTROLLERS_PORT = 10_257;
+const LISTEN_AGAIN_MS = 30_000;
+const PUBLISH_AGAIN_MS = 1_000;
+const VOTE_TIMEOUT_MS = 2_000;
+const VOTE_PATIENCE_MS = 10_000;
+
+/**
+ * What a control board runs besides its store: API server, scheduler, controllers, the floating address, its
+ * announcement to other boards and the renewal of its certificates.
+ */
+export async function runServerPart(board: Board, signal: AbortSignal): Promise<void> {
+  const { files, config, address, log } = board;
+  const keys = await readControlKeys(files);
+  if (keys === undefined) throw new Error('this board has no control keys yet: `bramble join` fetches them');
+  const member = await readStoreMember(files.storeMember, address);
+  if (member === undefined) throw new Error('this board is no member of a store yet: `bramble join` makes it one');
+  const clock = systemClock;
+  // Not after the vote: certificates that were made while the clock was ahead are what keeps the member from its peers.
+  const renewal: Runnable = {
+    run: async (stop) => runCertificateRenewal({ files, config, keys, address, clock, log }, stop),
+  };
+  const serving: Runnable = { run: async (stop) => serve(board, keys, member, stop) };
+  await runTogether([renewal, serving, ...addressWatch(board)], signal);
+}
+
+async function serve(board: Board, keys: ControlKeys, member: StoreMember, signal: AbortSignal): Promise<void> {
+  await waitForVote(board, member, signal);
+  const { apiAddress } = board.config;
+  const names = serverIdentity(board);
+  const metrics = { scheduler: new MetricRegistry(), controllers: new MetricRegistry() };
+  const parts: Runnable[] = [
+    { run: async (stop) => promote(board, member, stop).then(async () => untilAborted(stop)) },
+    { run: async (stop) => apiServer(board, member, metrics.scheduler, stop) },
+    { run: async (stop) => scheduler(board, names, metrics.scheduler, stop) },
+    { run: async (stop) => controllers(board, { ...names, keys, metrics: metrics.controllers }, stop) },
+    { run: async (stop) => publish(board, keys, stop) },
+    { run: async (stop) => announce(board, keys, stop) },
+    { run: async (stop) => networkSettings(board, stop) },
+    { run: async (stop) => runStoreCopies(board, stop) },
+    { run: async (stop) => ingress(board, names.identity, stop) },
+    ...(apiAddress === undefined ? [] : [floatingAddress(board, apiAddress, names.identity)]),
+  ];
+  await runTogether(parts, signal);
+}
+
+/** Waits until the member on this board can serve the API server; not for long when there are other members to turn to. */
+async function waitForVote(board: Board, member: StoreMember, signal: AbortSignal): Promise<void> {
+  const patience = member.otherClientUrls.length === 0 ? [] : [AbortSignal.timeout(VOTE_PATIENCE_MS)];
+  await promote(board, member, AbortSignal.any([signal, ...patience])).catch((error: unknown) => {
+    signal.throwIfAborted();
+    board.log.warn('the store member here does not vote yet: the API is served from the others meanwhile', { error });
+  });
+}
+
+/** Settles when this board's member of the store votes. */
+async function promote({ config, files, log }: Board, member: StoreMember, signal: AbortSignal): Promise<void> {
+  const open = (endpoints: readonly string[]): EtcdClient =>
+    new EtcdClient({ endpoints, tls: () => storeClientTls(files), timeoutMs: VOTE_TIMEOUT_MS });
+  const local = open([LOCAL_STORE]);
+  const others = member.otherClientUrls.length === 0 ? undefined : open(member.otherClientUrls);
+  try {
+    await promoteWhenReady({ local, others }, { name: config.name, peerUrl: member.peerUrl }, log, signal);
+  } finally {
+    local.close();
+    others?.close();
+  }
+}
+
+async function apiServer(
+  { files, config, address, log }: Board,
+  member: StoreMember,
+  moreMetrics: MetricRegistry,
+  signal: AbortSignal,
+): Promise<void> {
+  const pki = (name: string): string => join(files.pki, name);
+  const [serving, kubelet, store, frontProxy] = [
+    keyPair(files, 'apiserver'),
+    keyPair(files, 'apiserver-kubelet-client'),
+    keyPair(files, 'store-client'),
+    keyPair(files, 'front-proxy-client'),
+  ];
+  // Where the others are, for a start at which the member here cannot say.
+  const remember = async (otherClientUrls: readonly string[]): Promise<void> =>
+    writeStoreMember(files.storeMember, { ...member, otherClientUrls }).catch((error: unknown) =>
+      log.warn('cannot write down where the other members of the store are', { error }),
+    );
+  const chosen = parseServerFlags(config.apiServerFlags);
+  await runApiServer(
+    {
+      ...chosen,
+      etcdServers: [LOCAL_STORE, ...member.otherClientUrls],
+      etcdMembers: { ownUrl: member.clientUrl, onChange: (urls) => void remember(urls) },
+      etcdTls: { caFile: pki('store-ca.crt'), certFile: store.cert, keyFile: store.key },
+      encryption: { ...chosen.encryption, clusterKeyFile: pki('ca.key') },
+      bindAddress: '0.0.0.0',
+      securePort: API_PORT,
+      tlsCertFile: serving.cert,
+      tlsPrivateKeyFile: serving.key,
+      clientCaFile: pki('ca.crt'),
+      serviceAccountIssuer: `https://kubernetes.default.svc.${config.clusterDomain}`,
+      serviceAccountSigningKeyFile: pki('sa.key'),
+      serviceAccountKeyFiles: [],
+      apiAudiences: [],
+      kubelet: { caFile: pki('ca.crt'), certFile: kubelet.cert, keyFile: kubelet.key },
+      proxyClient: { certFile: frontProxy.cert, keyFile: frontProxy.key },
+      requestHeader: { clientCaFile: pki('front-proxy-ca.crt'), allowedNames: ['front-proxy-client'] },
+      advertiseAddress: address,
+      serviceClusterIpRange: config.serviceCidr,
+      moreMetrics,
+    },
+    signal,
+  );
+}
+
+/**
+ * Health and metrics of a part where a cluster's Prometheus looks for them (0.1 MB each at rest). A port that another
+ * program holds must not cost the board its API server: tried again.
+ */
+async function sayHow(
+  { files, log }: Board,
+  { client, metrics, securePort }: { client: ApiClient; metrics: MetricRegistry; securePort: number },
+  signal: AbortSignal,
+): Promise<void> {
+  const { cert: certFile, key: keyFile } = keyPair(files, 'apiserver');
+  const options = {
+    bindAddress: '0.0.0.0',
+    securePort,
+    alwaysAllowPaths: HEALTH_PATHS,
+    serving: { certFile, keyFile },
+    clientCaFile: join(files.pki, 'ca.crt'),
+  };
+  const ofProcess = new MetricRegistry(); // the API server's /metrics shows the scheduler's, and has its own
+  collectProcessMetrics(ofProcess);
+  while (!signal.aborted) {
+    await runPartServer(options, { metrics: [metrics, ofProcess], checks: [] }, { client, log }, signal).catch(
+      (error: unknown) => {
+        if (!signal.aborted) log.warn('health and metrics are not served', { securePort, error });
+      },
+    );
+    await systemClock.sleepMs(LISTEN_AGAIN_MS, signal).catch(() => undefined); // rejects only when aborted
+  }
+}
+
+type Names = ReturnType<typeof serverIdentity>;
+
+async function scheduler(board: Board, names: Names, metrics: MetricRegistry, signal: AbortSignal): Promise<void> {
+  const client = localClient(board, 'scheduler', userAgent('scheduler'));
+  const log = board.log.part('scheduler');
+  const lease = { namespace: 'kube-system', name: 'kube-scheduler' };
+  const onLeading = createLeaderMetrics(metrics, lease.name);
+  const election = { ...names, client, lease, onLeading, clock: systemClock, log };
+  const part = async (stop: AbortSignal): Promise<void> =>
+    runLeaderElection(election, async (leading) => runScheduler({ client, log, metrics }, leading), stop);
+  try {
+    const told = { client, metrics, securePort: SCHEDULER_PORT };
+    await runTogether([{ run: part }, { run: async (stop) => sayHow(board, told, stop) }], signal);
+  } finally {
+    client.close();
+  }
+}
+
+async function controllers(
+  board: Board,
+  { keys, metrics, ...names }: Names & { keys: ControlKeys; metrics: MetricRegistry },
+  signal: AbortSignal,
+): Promise<void> {
+  const client = localClient(board, 'controller-manager', userAgent('controller-manager'));
+  const { clusterCidr } = board.config;
+  const log = board.log.part('controller-manager');
+  try {
+    const apiNames = new Set(sharedApiNames(board.config));
+    const links = createNetLinks();
+    const whoHas = async (address: string, stop: AbortSignal): Promise<string | undefined> =>
+      links.whoHas(address, board.interfaceName, stop);
+    const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr };
+    const own = { ...names, ...cluster, client, metrics, clock: systemClock, log };
+    const told = { client, metrics, securePort: CONTROLLERS_PORT };
+    const parts = [
+      { run: async (stop: AbortSignal) => runControllers(own, stop) },
+      { run: async (stop: AbortSignal) => sayHow(board, told, stop) },
+    ];
+    await runTogether(parts, signal);
+  } finally {
+    client.close();
+  }
+}
+
+/** Tried until it has been done once; then this part has nothing more to do. */
+async function publish(board: Board, keys: ControlKeys, signal: AbortSignal): Promise<void> {
+  const { files, config } = board;
+  const log = board.log.part('publish');
+  const client = localClient(board, 'admin', userAgent('publish'));
+  try {
+    for (let done = false; !done && !signal.aborted;) {
+      done = await publishCluster(client, { files, config, keys, log }, signal).then(
+        () => true,
+        (error: unknown) => {
+          log.debug('the API does not take what boards need yet', { error });
+          return false;
+        },
+      );
+      if (!done) await systemClock.sleepMs(PUBLISH_AGAIN_MS, signal).catch(() => undefined);
+    }
+    if (!signal.aborted) await labelControlBoard(client, config.name, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    client.close();
+  }
+  await untilAborted(signal);
+}
+
+async function networkSettings(board: Board, signal: AbortSignal): Promise<void> {
+  const client = localClient(board, 'admin', userAgent('settings'));
+  const log = board.log.part('settings');
+  try {
+    await runSettingsPublisher({ client, file: board.files.networkSettings, clock: systemClock, log }, signal);
+  } finally {
+    client.close();
+  }
+}
+
+async function ingress(board: Board, identity: string, signal: AbortSignal): Promise<void> {
+  const { config, address } = board;
+  const client = localClient(board, 'floating-address', userAgent('ingress'));
+  const log = board.log.part('ingress');
+  const clock = systemClock;
+  const recorder = createEventRecorder({ component: 'bramble-ingress', host: config.name, client, clock, log });
+  try {
+    await runIngress({ client, nodeName: config.name, identity, address, recorder, clock, log }, signal);
+  } finally {
+    client.close();
+  }
+}
+
+async function announce({ config, address, log }: Board, keys: ControlKeys, signal: AbortSignal): Promise<void> {
+  const onError = (error: unknown): void => log.warn('multicast DNS failed', { error });
+  const server = { address, port: API_PORT, caHash: publicKeyHash(keys.cluster.certPem) };
+  await runAnnouncer(announcementOf(config, server), { address, onError }, signal);
+}
+
+function floatingAddress(board: Board, address: string, identity: string): Runnable {
+  return {
+    run: async (signal) => {
+      const client = localClient(board, 'floating-address', userAgent('floating-address'));
+      const log = board.log.part('floating-address');
+      try {
+        const isAlone = async (): Promise<boolean> =>
+          (await readStoreMember(board.files.storeMember, board.address))?.otherClientUrls.length === 0;
+        await runFloatingAddress({ client, address, device: board.interfaceName, identity, isAlone, log }, signal);
+      } finally {
+        client.close();
+      }
+    },
+  };
+}
