@@ -40,3 +40,6 @@ export function localNames({ metadata }: Service): readonly string[] {
   const named = metadata?.annotations?.[LOCAL_NAMES]?.split(',') ?? [`${metadata?.name}.local`];
   return named.map((name) => name.trim().toLowerCase()).filter((name) => /^[a-z0-9][-a-z0-9]*\.local$/.test(name));
 }
+
+/** The Service by whose address the engines are reached. */
+export const INGRESS_SERVICE = { namespace: 'kube-system', name: 'bramble-ingress' } as const;

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { addressAt } from '../api/ipv4.ts';
 import { systemClock } from '../process/clock.ts';
 import { createLog, type Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { untilAborted } from '../process/until-aborted.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
@@ -156,7 +157,7 @@ async function onceDone(
     } catch (error) {
       if (signal.aborted) return;
       log.warn('not possible yet, trying again', { what, error });
-      await systemClock.sleepMs(RETRY_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(systemClock, RETRY_MS, signal);
     }
   }
   await untilAborted(signal);

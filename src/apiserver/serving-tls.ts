@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 
 export interface ServingTlsFiles {
   readonly certFile: string;
@@ -49,7 +50,7 @@ export class ServingTls {
   /** Looks after the files until `signal` is aborted. */
   async run(clock: Clock, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await clock.sleepMs(CHECK_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, CHECK_MS, signal);
       if (signal.aborted) return;
       try {
         await this.#check();

@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import type { ApiClient } from '../client/api-client.ts';
 import { configMaps } from '../client/resources.ts';
 import { systemClock } from '../process/clock.ts';
+import { pause } from '../process/pause.ts';
 import { checkContext, type ServingContext } from '../wire/https-server.ts';
 import { createAuthority, issue } from '../pki/pki.ts';
 import type { Log } from '../process/log.ts';
@@ -67,7 +68,7 @@ export class PartServerTls {
         if (!signal.aborted) this.#log.warn('cannot read the serving certificate, keeping the old one', { error });
       }
       const pauseMs = this.#current.ca.length === 0 ? FIRST_CHECK_MS : CHECK_MS;
-      await systemClock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+      await pause(systemClock, pauseMs, signal);
     }
   }
 

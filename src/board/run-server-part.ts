@@ -20,6 +20,7 @@ import { runAnnouncer } from '../host/mdns.ts';
 import { collectProcessMetrics, MetricRegistry } from '../process/metrics.ts';
 import { createNetLinks } from '../host/net-links.ts';
 import { publicKeyHash } from '../pki/pki.ts';
+import { pause } from '../process/pause.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { untilAborted } from '../process/until-aborted.ts';
 import { runFloatingAddress } from '../network/floating-address.ts';
@@ -176,7 +177,7 @@ async function sayHow(
         if (!signal.aborted) log.warn('health and metrics are not served', { securePort, error });
       },
     );
-    await systemClock.sleepMs(LISTEN_AGAIN_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(systemClock, LISTEN_AGAIN_MS, signal);
   }
 }
 
@@ -238,7 +239,7 @@ async function publish(board: Board, keys: ControlKeys, signal: AbortSignal): Pr
           return false;
         },
       );
-      if (!done) await systemClock.sleepMs(PUBLISH_AGAIN_MS, signal).catch(() => undefined);
+      if (!done) await pause(systemClock, PUBLISH_AGAIN_MS, signal);
     }
     if (!signal.aborted) await labelControlBoard(client, config.name, signal);
   } catch (error) {

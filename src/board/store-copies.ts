@@ -12,6 +12,7 @@ import { createEventRecorder } from '../client/event-recorder.ts';
 import { systemClock } from '../process/clock.ts';
 import { exec } from '../host/exec.ts';
 import { writeFileAtomic } from '../host/file.ts';
+import { pause } from '../process/pause.ts';
 import { runTogether } from '../process/run-together.ts';
 import { findRepository } from '../provisioner/copy-target.ts';
 import { makeCopy, tidyCopies } from '../provisioner/restic.ts';
@@ -51,7 +52,7 @@ export async function runStoreCopies(board: Board, signal: AbortSignal): Promise
           pauseMs = AGAIN_MS;
         }
       }
-      await systemClock.sleepMs(pauseMs, stop).catch(() => undefined); // rejects only when aborted
+      await pause(systemClock, pauseMs, stop);
     }
   };
   try {

@@ -4,6 +4,7 @@ import type { Clock } from '../process/clock.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { createAuthority, createKey, issue } from '../pki/pki.ts';
+import { pause } from '../process/pause.ts';
 import { whyRenew } from './board-certificates.ts';
 import { type BoardFiles, keyPair } from './board-files.ts';
 import { requestCertificate } from './request-certificate.ts';
@@ -77,7 +78,7 @@ export async function runKubeletCertificates(options: KubeletCertificatesOptions
         waitMs = AGAIN_MS;
       }
     }
-    await clock.sleepMs(waitMs, signal).catch(() => undefined);
+    await pause(clock, waitMs, signal);
   }
 }
 

@@ -7,6 +7,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import { configMaps } from '../client/resources.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 
 export interface SettingsOptions {
   readonly client: ApiClient;
@@ -40,7 +41,7 @@ export async function runSettingsPublisher(options: SettingsOptions, signal: Abo
         if (!signal.aborted) log.debug('settings of the network are not published yet', { file, error });
       }
     }
-    await clock.sleepMs(LOOK_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, LOOK_MS, signal);
   }
 }
 

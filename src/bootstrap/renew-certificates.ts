@@ -1,6 +1,7 @@
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { readCertificate } from '../pki/pki.ts';
+import { pause } from '../process/pause.ts';
 import { type ControlKeys } from './authorities.ts';
 import { localCertificates, renewLocalCertificates } from './board-certificates.ts';
 import type { BoardConfig } from './board-config.ts';
@@ -28,7 +29,7 @@ export async function runCertificateRenewal(
   const wanted = localCertificates(config, address);
   const { notBeforeMs } = readCertificate(keys.cluster.certPem);
   while (!signal.aborted) {
-    await clock.sleepMs(CHECK_MS, signal).catch(() => undefined);
+    await pause(clock, CHECK_MS, signal);
     if (signal.aborted) return;
     if (clock.nowMs() < notBeforeMs) continue;
     try {

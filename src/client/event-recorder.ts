@@ -3,6 +3,7 @@ import { isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import type { ApiClient } from './api-client.ts';
 import { EventCorrelator, type EventPlan, type Occurrence } from './event-correlator.ts';
 import { coreEvents } from './resources.ts';
@@ -130,7 +131,7 @@ class QueuedRecorder implements EventRecorder {
           return;
         }
       }
-      await clock.sleepMs(RETRY_MS, signal).catch(() => undefined);
+      await pause(clock, RETRY_MS, signal);
     }
   }
 

@@ -2,6 +2,7 @@ import type { Lease } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import type { ApiClient, ObjectKey } from './api-client.ts';
 import { claimed, mayTake, observe, released, type Observed } from './leader-record.ts';
 import { leases } from './resources.ts';
@@ -127,7 +128,7 @@ class Candidate {
       if (await this.#tryWithin((this.#deadlineMs * this.#slowness) / 2, signal)) return true;
       const holder = this.#observed?.holder ?? '';
       if (holder !== '' && holder !== this.#options.identity) this.#slowness = 1; // the other had better do it
-      await clock.sleepMs(retryPeriodMs * (1 + JITTER * random()), signal).catch(() => undefined);
+      await pause(clock, retryPeriodMs * (1 + JITTER * random()), signal);
     }
     return false;
   }
@@ -139,7 +140,7 @@ class Candidate {
     while (!signal.aborted) {
       const untilMs = this.#renewedMs + this.#deadlineMs * this.#slowness;
       const pauseMs = renewed ? retryPeriodMs : RENEW_RETRY_MS;
-      await clock.sleepMs(Math.min(pauseMs, Math.max(0, untilMs - clock.monotonicMs())), signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, Math.min(pauseMs, Math.max(0, untilMs - clock.monotonicMs())), signal);
       const leftMs = untilMs - clock.monotonicMs();
       if (signal.aborted) return;
       if (leftMs <= 0) {

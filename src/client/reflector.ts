@@ -1,7 +1,9 @@
 import type { KubeObject } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
+import { backoffMs } from '../process/backoff.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import type { ApiClient, Resource } from './api-client.ts';
 
 /** The writing side of a cache. */
@@ -49,7 +51,8 @@ export async function runReflector<T extends KubeObject>(
 ): Promise<void> {
   const { clock, resource, log } = options;
   let position: string | undefined;
-  let retryMs = RETRY_MIN_MS;
+  let failures = 1;
+  const retryMs = (): number => backoffMs(failures, RETRY_MIN_MS, RETRY_MAX_MS);
   const moved = (next: string): void => {
     position = next;
     options.sink.moved(next);
@@ -67,12 +70,12 @@ export async function runReflector<T extends KubeObject>(
       // Without a server no watch works: one line for all, as they are alike.
       else if (isReason(error, 'ServiceUnavailable')) {
         maxMs = AWAY_RETRY_MAX_MS;
-        log.warn('a watch failed', { retryMs, error });
-      } else log.warn('watch failed', { resource: resource.plural, retryMs, error });
+        log.warn('a watch failed', { retryMs: retryMs(), error });
+      } else log.warn('watch failed', { resource: resource.plural, retryMs: retryMs(), error });
     }
-    if (clock.monotonicMs() - startMs >= HEALTHY_MS) retryMs = RETRY_MIN_MS;
-    await clock.sleepMs(Math.min(retryMs, maxMs) * (1 + options.random()), signal).catch(() => undefined); // rejects only when aborted
-    retryMs = Math.min(retryMs * 2, RETRY_MAX_MS);
+    if (clock.monotonicMs() - startMs >= HEALTHY_MS) failures = 1;
+    await pause(clock, Math.min(retryMs(), maxMs) * (1 + options.random()), signal);
+    failures += 1;
   }
 }
 

@@ -1,3 +1,5 @@
+import { backoffMs } from '../process/backoff.ts';
+
 interface Health {
   failures: number;
   /** Monotonic; before that it is tried only when all others have failed too. */
@@ -43,7 +45,7 @@ export class ServerPool {
   failed(server: string, nowMs: number): void {
     if (this.#current === server) this.#current = undefined;
     const failures = (this.#health.get(server)?.failures ?? 0) + 1;
-    const avoidMs = Math.min(AVOID_MIN_MS * 2 ** (failures - 1), AVOID_MAX_MS);
+    const avoidMs = backoffMs(failures, AVOID_MIN_MS, AVOID_MAX_MS);
     this.#health.set(server, { failures, retryAtMs: nowMs + avoidMs });
   }
 }

@@ -1,5 +1,7 @@
+import { backoffMs } from '../process/backoff.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
 import { createLog, type Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { untilAborted } from '../process/until-aborted.ts';
 import { isReason } from '../api/status.ts';
 import { Heap } from './heap.ts';
@@ -104,7 +106,7 @@ class KeyQueue implements WorkQueue {
     const { baseDelayMs = 5, maxDelayMs = 1_000_000 } = this.#options;
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);
-    this.addAfter(key, Math.min(baseDelayMs * 2 ** failures, maxDelayMs));
+    this.addAfter(key, backoffMs(failures + 1, baseDelayMs, maxDelayMs));
   }
 
   async run(workers: number, reconcile: Reconcile, signal: AbortSignal): Promise<void> {
@@ -177,7 +179,7 @@ class KeyQueue implements WorkQueue {
       if (next === undefined) await untilAborted(either);
       else {
         const delayMs = Math.max(0, next.atMs - this.#clock.monotonicMs());
-        await this.#clock.sleepMs(delayMs, either).catch(() => undefined); // rejects only when interrupted
+        await pause(this.#clock, delayMs, either);
       }
     }
   }

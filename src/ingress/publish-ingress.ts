@@ -1,12 +1,9 @@
-import { LOCAL_NAMES } from '../api/load-balancer.ts';
+import { LOCAL_NAMES, INGRESS_SERVICE } from '../api/load-balancer.ts';
 import type { EndpointSlice, Ingress, Node, Service } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { ingresses, services } from '../client/resources.ts';
 import { INGRESS_PORTS } from './haproxy-config.ts';
-
-/** The Service by whose address the engines are reached. */
-export const INGRESS_SERVICE = { namespace: 'kube-system', name: 'bramble-ingress' } as const;
 
 /**
  * Without a selector: each board with an engine puts its own endpoint in. By the policy Local the address is where an engine is,

@@ -25,7 +25,8 @@ import { bundleOf } from './certificate-bundle.ts';
 import { createHaproxy, type IngressEngine } from './engine.ts';
 import { engineFiles } from './haproxy-config.ts';
 import { HomeAuthority } from './home-authority.ts';
-import { engineSlice, INGRESS_SERVICE, publishNames, publishService, publishStatus } from './publish-ingress.ts';
+import { engineSlice, publishNames, publishService, publishStatus } from './publish-ingress.ts';
+import { INGRESS_SERVICE } from '../api/load-balancer.ts';
 import { isOurIngress, planRoutes, type Problem, type RoutePlan } from './route-plan.ts';
 
 export interface IngressOptions {

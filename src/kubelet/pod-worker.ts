@@ -1,8 +1,10 @@
 import type { Pod } from '../api/objects.ts';
 import { isPodActive } from '../api/pod-facts.ts';
 import { StatusError } from '../api/status.ts';
+import { backoffMs } from '../process/backoff.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { describePod } from './pod-identity.ts';
 import type { Ending, PodSyncer } from './pod-syncer.ts';
 import { StartError } from './container/start-error.ts';
@@ -54,7 +56,7 @@ export class PodWorker {
   #wake: () => void = () => undefined;
   /** Ends the act under way when it has been overtaken. */
   #act = new AbortController();
-  #retryMs = RETRY_MIN_MS;
+  #failures = 0;
   /** When the pod holds its name no more, by the monotonic clock. */
   #overdueMs = Number.POSITIVE_INFINITY;
 
@@ -125,7 +127,7 @@ export class PodWorker {
       this.#act = new AbortController();
       try {
         delayMs = await this.#step(AbortSignal.any([signal, this.#act.signal]));
-        this.#retryMs = RETRY_MIN_MS;
+        this.#failures = 0;
       } catch (error) {
         delayMs = this.#onFailure(error, signal);
       }
@@ -188,9 +190,9 @@ export class PodWorker {
     const isForeseen = error instanceof StartError || error instanceof StatusError;
     const shown = isForeseen ? `${error.reason}: ${error.message}` : error;
     this.#options.log.info('a pod could not be synced', { pod: describePod(this.#pod), error: shown });
-    const delayMs = this.#retryMs;
+    const delayMs = backoffMs(this.#failures + 1, RETRY_MIN_MS, RETRY_MAX_MS);
     this.#isHeldBack = true;
-    this.#retryMs = Math.min(this.#retryMs * 2, RETRY_MAX_MS);
+    this.#failures += 1;
     return delayMs;
   }
 
@@ -199,7 +201,7 @@ export class PodWorker {
     const stop = new AbortController();
     const both = AbortSignal.any([signal, stop.signal]);
     this.#wake = () => stop.abort();
-    await this.#options.clock.sleepMs(delayMs, both).catch(() => undefined);
+    await pause(this.#options.clock, delayMs, both);
     this.#wake = () => undefined;
   }
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createEventRecorder } from '../client/event-recorder.ts';
 import { readBoard } from '../host/board.ts';
 import type { RuntimeVersion } from '../host/cri/cri.ts';
+import { pause } from '../process/pause.ts';
 import { runTogether } from '../process/run-together.ts';
 import type { Runnable } from '../process/run-together.ts';
 import { assembleKubelet } from './assemble-kubelet.ts';
@@ -52,7 +53,7 @@ async function waitForRuntime(
       if (!hasComplained && !signal.aborted) log.warn('waiting for the container runtime', { error });
       hasComplained = true;
     }
-    await clock.sleepMs(RUNTIME_RETRY_MS, signal).catch(() => undefined);
+    await pause(clock, RUNTIME_RETRY_MS, signal);
   }
   return undefined;
 }

@@ -6,6 +6,7 @@ import type { Pod } from '../api/objects.ts';
 import { decodeText } from '../api/decode-text.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { podFullName } from './pod-identity.ts';
 import { staticPod } from './static-pod.ts';
 
@@ -43,7 +44,7 @@ export async function runStaticPods(options: StaticPodsOptions, signal: AbortSig
     const text = JSON.stringify(found);
     if (text !== last) onPods(found);
     last = text;
-    await clock.sleepMs(CHECK_MS, AbortSignal.any([signal, change.signal])).catch(() => undefined);
+    await pause(clock, CHECK_MS, AbortSignal.any([signal, change.signal]));
     watcher?.close();
   }
 }

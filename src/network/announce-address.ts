@@ -1,6 +1,7 @@
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import type { NetLinks } from '../host/net-links.ts';
+import { pause } from '../process/pause.ts';
 
 export interface Announcement {
   readonly address: string;
@@ -18,7 +19,7 @@ export async function announceAddress(announcement: Announcement, signal: AbortS
   const { address, device, links, clock, log } = announcement;
   for (let i = 0; !signal.aborted; i += 1) {
     const pauseMs = ANNOUNCE_MS[Math.min(i, ANNOUNCE_MS.length - 1)] ?? 0;
-    await clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, pauseMs, signal);
     if (signal.aborted) return;
     await links.announce(address, device, signal).catch((error: unknown) => {
       if (!signal.aborted) log.warn('cannot announce an address', { address, device, error });

@@ -6,6 +6,7 @@ import { leases } from '../client/resources.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { createNetLinks, type NetLinks } from '../host/net-links.ts';
+import { pause } from '../process/pause.ts';
 import { announceAddress } from './announce-address.ts';
 import { ApiProbe, type ServedProbe } from './api-probe.ts';
 
@@ -132,7 +133,7 @@ class AddressClaim {
       if (canWrite && this.#mayTake() && (await this.#write(takeMs, signal)) === 'held') return true;
       const pauseMs = this.#looksFailed > 0 ? LOOK_AGAIN_MS : LOOK_MS;
       const either = AbortSignal.any([signal, this.#hurry.signal]);
-      await this.#clock.sleepMs(pauseMs, either).catch(() => undefined); // rejects only when aborted
+      await pause(this.#clock, pauseMs, either);
     }
     return false;
   }
@@ -225,7 +226,7 @@ class AddressClaim {
     let putMs = takenMs;
     let pauseMs: number = RENEW_MS;
     while (!signal.aborted) {
-      await this.#clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+      await pause(this.#clock, pauseMs, signal);
       const startMs = this.#clock.monotonicMs();
       const leftMs = renewedMs + RENEW_DEADLINE_MS - startMs;
       if (signal.aborted) return;

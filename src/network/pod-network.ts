@@ -9,6 +9,7 @@ import { createNetLinks, type Link, type NetLinks } from '../host/net-links.ts';
 import { createVxlan, type Vxlan } from '../host/net-vxlan.ts';
 import { createNft, type Nft } from '../host/nft.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';
+import { pause } from '../process/pause.ts';
 import { freeLeftoverAddresses } from './address-leftovers.ts';
 import { BRIDGE, cniConfig, gatewayOf, podCidrIn } from './cni-config.ts';
 import { masqueradeTable, nodeFragment } from './masquerade-table.ts';
@@ -106,7 +107,7 @@ class PodNetwork {
         pauseMs = RETRY_MS;
       }
       await this.#pause(pauseMs, AbortSignal.any([signal, changed.signal]));
-      if (!signal.aborted) await this.#clock.sleepMs(SETTLE_MS, signal).catch(() => undefined);
+      if (!signal.aborted) await pause(this.#clock, SETTLE_MS, signal);
     }
     stop();
   }
@@ -117,7 +118,7 @@ class PodNetwork {
     const look = async (): Promise<string> => this.#links.routeTable(wake).catch(() => '');
     const before = await look();
     for (let leftMs = pauseMs; leftMs > 0 && !wake.aborted; leftMs = endMs - this.#clock.monotonicMs()) {
-      await this.#clock.sleepMs(Math.min(leftMs, ROUTES_LOOK_MS), wake).catch(() => undefined); // rejects only when aborted
+      await pause(this.#clock, Math.min(leftMs, ROUTES_LOOK_MS), wake);
       if ((await look()) !== before) return;
     }
   }

@@ -1,4 +1,5 @@
 import type { Clock } from './clock.ts';
+import { pause } from './pause.ts';
 
 /** Wakes a loop that waits for changes. A ring while nobody waits ends the next wait at once. */
 export class Doorbell {
@@ -13,9 +14,8 @@ export class Doorbell {
     { ms, settleMs, clock }: { readonly ms: number; readonly settleMs: number; readonly clock: Clock },
     signal: AbortSignal,
   ): Promise<void> {
-    // Sleeps reject only when aborted.
-    await clock.sleepMs(ms, AbortSignal.any([signal, this.#rung.signal])).catch(() => undefined);
-    if (this.#rung.signal.aborted) await clock.sleepMs(settleMs, signal).catch(() => undefined);
+    await pause(clock, ms, AbortSignal.any([signal, this.#rung.signal]));
+    if (this.#rung.signal.aborted) await pause(clock, settleMs, signal);
     this.#rung = new AbortController();
   }
 }

@@ -7,6 +7,7 @@ import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
 import { COPIES_PORT } from '../api/volume-copies.ts';
+import { pause } from '../process/pause.ts';
 import { createHttpsServer } from '../wire/http.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
@@ -45,7 +46,7 @@ export async function runCopyServer(options: CopyServerOptions, signal: AbortSig
     await serve(options, signal).catch((error: unknown) => {
       if (!signal.aborted) log.debug('copies of other boards are not taken yet', { host, error });
     });
-    await clock.sleepMs(RETRY_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, RETRY_MS, signal);
   }
 }
 

@@ -8,6 +8,7 @@ import type { EventRecorder } from '../client/event-recorder.ts';
 import { nodes } from '../client/resources.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { copyTimes } from './copy-volumes.ts';
 import { findDisk } from './volume-disk.ts';
 import { correctTrash, deletedVolumes, emptyTrash, isDiskError } from './volume-folders.ts';
@@ -73,7 +74,7 @@ export class DiskNotices {
         if (!signal.aborted) log.debug('the disk for volumes cannot be told yet', { error });
         return RETRY_MS;
       });
-      await clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, pauseMs, signal);
     }
   }
 

@@ -15,6 +15,7 @@ import { createWorkQueue, type WorkQueue } from '../client/work-queue.ts';
 import type { Clock } from '../process/clock.ts';
 import { Doorbell } from '../process/doorbell.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { runTogether } from '../process/run-together.ts';
 import { runCopyServer } from './copy-server.ts';
 import type { BoardIdentity } from './copy-target.ts';
@@ -111,7 +112,7 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
   };
   const watchSizes = async (stop: AbortSignal): Promise<void> => {
     while (!stop.aborted) {
-      await clock.sleepMs(SIZES_MS, stop).catch(() => undefined); // rejects only when aborted
+      await pause(clock, SIZES_MS, stop);
       if (!stop.aborted) await sizes.watch(volumes());
     }
   };

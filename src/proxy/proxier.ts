@@ -1,5 +1,6 @@
 import type { EndpointSlice, Service } from '../api/objects.ts';
 import type { Lister } from '../client/informer.ts';
+import { backoffMs } from '../process/backoff.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Conntrack, FlowProtocol } from '../host/conntrack.ts';
 import type { Log } from '../process/log.ts';
@@ -7,6 +8,7 @@ import type { Nft } from '../host/nft.ts';
 import { TableCommands, type Command } from '../nft/command.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';
 import type { Table } from '../nft/table.ts';
+import { pause } from '../process/pause.ts';
 import { baseTable, CHAIN } from './base-table.ts';
 import type { ProxyMetrics } from './proxy-metrics.ts';
 import { countLocalReady } from './endpoint-choice.ts';
@@ -112,10 +114,10 @@ export class Proxier {
         this.#failures = isDone ? 0 : this.#failures + 1;
         const pauseMs = isDone
           ? Math.min(Math.max(INTERVAL_MS_MIN, tookMs * INTERVAL_FACTOR), INTERVAL_MS_MAX)
-          : Math.min(RETRY_MS_MIN * 2 ** (this.#failures - 1), RETRY_MS_MAX);
+          : backoffMs(this.#failures, RETRY_MS_MIN, RETRY_MS_MAX);
         // What this transaction emptied, the next one deletes.
         if (!isDone || this.#table.hasStale) this.#wake.ring();
-        await clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+        await pause(clock, pauseMs, signal);
       }
     } finally {
       await checking;
@@ -209,7 +211,7 @@ export class Proxier {
 
   async #checkNowAndThen(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.#options.clock.sleepMs(CHECK_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(this.#options.clock, CHECK_MS, signal);
       if (!signal.aborted) await this.#check(signal);
     }
   }

@@ -16,6 +16,7 @@ import {
 import { StatusError } from '../api/status.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
 import { createLog, type Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { DEFAULT_CONFIG, readSchedulerConfig } from './config.ts';
 import { deviceInformers, deviceView, followDevices } from './devices/device-view.ts';
@@ -156,7 +157,7 @@ async function servesStatefulSets(client: ApiClient, clock: Clock, signal: Abort
     } catch (error) {
       if (error instanceof StatusError && error.code < 500 && error.reason !== 'TooManyRequests') return false;
     }
-    await clock.sleepMs(DISCOVERY_RETRY_MS, signal).catch(() => undefined);
+    await pause(clock, DISCOVERY_RETRY_MS, signal);
   }
   return false;
 }

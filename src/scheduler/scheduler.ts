@@ -6,6 +6,7 @@ import { referenceTo, type EventRecorder } from '../client/event-recorder.ts';
 import { pods } from '../client/resources.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
+import { pause } from '../process/pause.ts';
 import { Background } from './background.ts';
 import { SchedulerCache } from './cache.ts';
 import type { SchedulerConfig } from './config.ts';
@@ -381,7 +382,7 @@ export class Scheduler {
       } catch (error) {
         if (isReason(error, 'NotFound')) return undefined;
       }
-      await clock.sleepMs(ASK_AGAIN_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, ASK_AGAIN_MS, signal);
     }
     return undefined;
   }

@@ -1,5 +1,7 @@
 import { Heap } from '../client/heap.ts';
+import { backoffMs } from '../process/backoff.ts';
 import type { Clock } from '../process/clock.ts';
+import { pause } from '../process/pause.ts';
 import { eventLabel, type ClusterEvent } from './cluster-event.ts';
 import type { Queued } from './framework.ts';
 import type { PodInfo } from './pod-info.ts';
@@ -214,12 +216,12 @@ export class SchedulingQueue {
         this.#flush(nowMs);
         flushMs = nowMs + FLUSH_EVERY_MS;
       }
-      const [backoffMs, errorMs] = [this.#backoff, this.#errorBackoff].map((heap) => heap.peek()?.atMs ?? Infinity);
-      const wakeMs = Math.min(backoffMs ?? Infinity, errorMs ?? Infinity, flushMs);
+      const [delayMs, errorMs] = [this.#backoff, this.#errorBackoff].map((heap) => heap.peek()?.atMs ?? Infinity);
+      const wakeMs = Math.min(delayMs ?? Infinity, errorMs ?? Infinity, flushMs);
       const woken = new AbortController();
       this.#wakeTimer = () => woken.abort();
       const either = AbortSignal.any([signal, woken.signal]);
-      await clock.sleepMs(Math.max(0, wakeMs - nowMs), either).catch(() => undefined); // rejects only when woken
+      await pause(clock, Math.max(0, wakeMs - nowMs), either);
     }
   }
 
@@ -241,8 +243,8 @@ export class SchedulingQueue {
   /** To active, after what is left of the back-off that its attempts have earned it. */
   #wait(pod: QueuedPod, event: string, heap = this.#backoff): void {
     const { clock, initialBackoffMs, maxBackoffMs } = this.#options;
-    const backoffMs = pod.attempts === 0 ? 0 : Math.min(initialBackoffMs * 2 ** (pod.attempts - 1), maxBackoffMs);
-    const atMs = pod.queuedMs + backoffMs;
+    const delayMs = backoffMs(pod.attempts, initialBackoffMs, maxBackoffMs);
+    const atMs = pod.queuedMs + delayMs;
     if (atMs <= clock.monotonicMs()) return this.#activate(pod, event);
     this.#move(pod, 'backoff');
     heap.push(this.#entry(pod, atMs));

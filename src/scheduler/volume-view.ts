@@ -19,6 +19,7 @@ import {
 } from '../client/resources.ts';
 import { WrittenCache } from '../client/written-cache.ts';
 import type { Clock } from '../process/clock.ts';
+import { pause } from '../process/pause.ts';
 import type { StorageEvent } from './cluster-event.ts';
 
 /** What the volumes' plugins look at. Claims and volumes show what has been promised to pods that are being bound. */
@@ -74,7 +75,7 @@ export function volumeView(informers: VolumeInformers, clock: Clock): VolumeView
       const woken = new AbortController();
       const stop = (): void => woken.abort();
       waiting.add(stop);
-      await clock.sleepMs(LOOK_MS, AbortSignal.any([signal, woken.signal])).catch(() => undefined);
+      await pause(clock, LOOK_MS, AbortSignal.any([signal, woken.signal]));
       waiting.delete(stop);
     },
   };

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../process/clock.ts';
+import { pause } from '../process/pause.ts';
 import { createHttpServer } from './http.ts';
 import type { Log } from '../process/log.ts';
 
@@ -27,7 +28,7 @@ export async function runStatusServer(options: StatusServerOptions, signal: Abor
     await serve(options, signal).catch((error: unknown) =>
       log.warn('health and metrics are not served', { host, port, error }),
     );
-    await clock.sleepMs(LISTEN_AGAIN_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, LISTEN_AGAIN_MS, signal);
   }
 }
 

@@ -3,8 +3,10 @@ import { conditionOf } from '../../api/condition.ts';
 import { errorText } from '../../api/error-text.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
+import { backoffMs } from '../../process/backoff.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Aggregator } from './aggregator.ts';
 import { API_SERVICES, type RemoteVersion } from './api-services.ts';
@@ -33,7 +35,7 @@ interface Due {
   /** The remote version without its availability, which our own checks change. */
   readonly source: string;
   atMs: number;
-  waitMs: number;
+  failures: number;
 }
 
 /** Asks the servers behind APIServices whether they answer and what they serve, and says so in their status. */
@@ -51,7 +53,7 @@ export async function runChecks(options: ChecksOptions, signal: AbortSignal): Pr
     await Promise.all(remotes.map((remote) => checkWhenDue(options, remote, due, signal)));
     const nextMs = Math.min(...[...due.values()].map(({ atMs }) => atMs)) - clock.monotonicMs();
     const until = AbortSignal.any([signal, wake.signal]);
-    await clock.sleepMs(Math.max(0, Math.min(nextMs, AGAIN_MS)), until).catch(() => undefined); // woken or aborted
+    await pause(clock, Math.max(0, Math.min(nextMs, AGAIN_MS)), until);
   }
 }
 
@@ -64,19 +66,19 @@ async function checkWhenDue(
   const { isAvailable: _, ...rest } = remote;
   const source = JSON.stringify(rest);
   const known = all.get(remote.name);
-  const due = known?.source === source ? known : { source, atMs: 0, waitMs: 0 };
+  const due = known?.source === source ? known : { source, atMs: 0, failures: 0 };
   all.set(remote.name, due);
   if (due.atMs > clock.monotonicMs()) return;
   try {
     const verdict = await check({ registry, aggregator }, remote, signal);
-    due.waitMs = verdict.status === 'True' ? 0 : Math.min(Math.max(due.waitMs * 2, FAILED_MS), FAILED_MAX_MS);
+    due.failures = verdict.status === 'True' ? 0 : due.failures + 1;
     await say(registry, remote.name, { ...verdict, nowMs: clock.nowMs() });
   } catch (error) {
     if (signal.aborted) return;
-    due.waitMs = FAILED_MAX_MS;
+    due.failures = Infinity;
     log.warn('could not check an APIService', { name: remote.name, error });
   }
-  due.atMs = clock.monotonicMs() + (due.waitMs === 0 ? AGAIN_MS : due.waitMs);
+  due.atMs = clock.monotonicMs() + (due.failures === 0 ? AGAIN_MS : backoffMs(due.failures, FAILED_MS, FAILED_MAX_MS));
 }
 
 async function check(

@@ -2,6 +2,7 @@ import type { APIService } from '../../api/objects.ts';
 import { ignoring } from '../../api/status.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { groupVersions } from '../discovery/resource-list.ts';
 import type { Registry } from '../registry/registry.ts';
 import { API_SERVICES } from './api-services.ts';
@@ -38,8 +39,8 @@ export async function runLocalServices({ registry, clock, log }: LocalOptions, s
         log.warn('could not keep the APIServices of own kinds, trying again', { error });
         waitMs = RETRY_MS;
       }
-      await clock.sleepMs(waitMs, AbortSignal.any([signal, wake.signal])).catch(() => undefined); // woken or aborted
-      await clock.sleepMs(SETTLE_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, waitMs, AbortSignal.any([signal, wake.signal]));
+      await pause(clock, SETTLE_MS, signal);
     }
   } finally {
     stop();

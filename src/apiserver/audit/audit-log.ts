@@ -2,6 +2,7 @@ import { appendFile, chmod, mkdir, readdir, rename, rm, stat } from 'node:fs/pro
 import { basename, dirname, extname, join } from 'node:path';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 
 /** Where events go; the names are those of kube-apiserver's flags (--audit-log-…). */
 export interface AuditLogOptions {
@@ -42,7 +43,7 @@ export class AuditLog {
   /** Writes what has come, in one go each second, until `signal` is aborted; then the rest. */
   async run(clock: Clock, log: Log, signal: AbortSignal): Promise<void> {
     for (let isLast = false; !isLast;) {
-      await clock.sleepMs(FLUSH_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, FLUSH_MS, signal);
       isLast = signal.aborted;
       await this.flush(clock.nowMs()).catch((error: unknown) => log.warn('cannot write the audit log', { error }));
       if (this.#lost > 0) log.warn('the audit log is behind: events are lost', { lost: this.#lost });

@@ -1,5 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { WebhookClient, type WebhookIdentity } from '../webhook/webhook-client.ts';
 
 /** A server that collects events; the names are those of kube-apiserver's flags (--audit-webhook-…). */
@@ -64,7 +65,7 @@ export class AuditWebhook {
     const full = new AbortController();
     this.#onFull = () => full.abort();
     // Rejects only when aborted, by either.
-    await clock.sleepMs(this.#options.batchMaxWaitMs, AbortSignal.any([signal, full.signal])).catch(() => undefined);
+    await pause(clock, this.#options.batchMaxWaitMs, AbortSignal.any([signal, full.signal]));
     this.#onFull = () => undefined;
   }
 
@@ -84,7 +85,7 @@ export class AuditWebhook {
           return false;
         }
       }
-      await clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, pauseMs, signal);
       pauseMs *= BACKOFF_FACTOR;
     }
   }

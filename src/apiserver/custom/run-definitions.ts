@@ -11,6 +11,7 @@ import { ignoring } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { DEFINITIONS } from './definitions.ts';
 
@@ -77,7 +78,7 @@ export async function runDefinitions(options: DefinitionsOptions, signal: AbortS
       log.warn('could not look after a CustomResourceDefinition, trying again', { name, error });
       due.add(name);
     }
-    await clock.sleepMs(RETRY_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, RETRY_MS, signal);
   }
 }
 

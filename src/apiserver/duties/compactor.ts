@@ -1,5 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import { COMPARE_RESULT, COMPARE_TARGET } from '../../store/etcd-api/kv.ts';
 import { operation, rangeOf } from '../storage/etcd-request.ts';
@@ -23,7 +24,7 @@ interface Round {
 export async function runCompactor(client: EtcdClient, clock: Clock, log: Log, signal: AbortSignal): Promise<void> {
   let round: Round = { version: 0, revision: 0 };
   while (!signal.aborted) {
-    await clock.sleepMs(INTERVAL_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, INTERVAL_MS, signal);
     if (signal.aborted) return;
     try {
       round = await compactOnce(client, round, signal);

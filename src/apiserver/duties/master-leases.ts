@@ -1,5 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Storage } from '../storage/storage.ts';
 import { publishApiServers } from './kubernetes-service.ts';
@@ -33,7 +34,7 @@ export async function runMasterLeases(options: MasterLeasesOptions, signal: Abor
     } catch (error) {
       if (!signal.aborted) log.warn('could not publish the API servers', { error });
     }
-    await clock.sleepMs(INTERVAL_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, INTERVAL_MS, signal);
   }
   await leave(options).catch((error: unknown) =>
     log.warn('could not take this API server out of the Service', { error }),

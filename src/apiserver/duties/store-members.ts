@@ -1,5 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 
 const LOOK_MS = 30_000;
@@ -35,7 +36,7 @@ export async function runStoreMembers(options: StoreMembersOptions, signal: Abor
       log.debug('the members of the store are not to be had', { error });
       pauseMs = RETRY_MS;
     }
-    await clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, pauseMs, signal);
   }
 }
 

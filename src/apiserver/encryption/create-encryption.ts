@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { Runnable } from '../../process/run-together.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import { followFile } from '../follow-file.ts';
@@ -81,7 +82,7 @@ async function followRules(
       } catch (error) {
         if (!signal.aborted) log.warn('not all values are encrypted as the configuration says', { error });
       }
-    await clock.sleepMs(LOOK_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, LOOK_MS, signal);
   }
   for (const plugin of [...pluginsOf(done), ...pluginsOf(rules())]) plugin.close();
 }

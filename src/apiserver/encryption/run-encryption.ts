@@ -1,5 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import { revisionIs, EMPTY_PUT, operation } from '../storage/etcd-request.ts';
 import { prefixEnd } from '../storage/storage.ts';
@@ -47,7 +48,7 @@ export async function runEncryption(options: EncryptionOptions, signal: AbortSig
     } catch (error) {
       if (!signal.aborted) log.warn('Secrets are not all encrypted as they should be yet', { error });
     }
-    await clock.sleepMs(pauseMs, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, pauseMs, signal);
   }
 }
 

@@ -3,6 +3,7 @@ import { ignoring, isReason } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { AUTO_UPDATE, FLOW_SCHEMAS, MANDATORY, PRIORITY_LEVELS } from './default-objects.ts';
 import { LEVELS, SCHEMAS } from './flow-control.ts';
@@ -32,7 +33,7 @@ export async function runFlowObjects({ registry, clock, log }: FlowObjectsOption
     } catch (error) {
       if (!signal.aborted) log.debug('could not look after flow schemas', { error });
     }
-    await clock.sleepMs(LOOK_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, LOOK_MS, signal);
   }
 }
 

@@ -8,7 +8,7 @@ import type { WatchCaches } from '../watch/watch-caches.ts';
 import type { KindView } from './kind-view.ts';
 import type { RegistryAccess } from './registry-access.ts';
 import type { Catalogue, ServedKind } from './served-kind.ts';
-import type { Turns } from './turns.ts';
+import type { Turns } from '../../process/turns.ts';
 import type { StrategyContext } from './strategy.ts';
 
 /** What every operation of the registry works with. */

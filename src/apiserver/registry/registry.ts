@@ -17,7 +17,7 @@ import { listParameters } from './list-parameters.ts';
 import { readObject } from './read-object.ts';
 import type { Observer, ReadOptions, RegistryAccess } from './registry-access.ts';
 import type { Catalogue, ServedKind } from './served-kind.ts';
-import { Turns } from './turns.ts';
+import { Turns } from '../../process/turns.ts';
 import { updateObject } from './update-object.ts';
 
 export interface RegistryOptions {

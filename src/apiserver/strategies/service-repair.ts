@@ -1,6 +1,7 @@
 import type { Service } from '../../api/objects.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Holder } from './cluster-ip-allocator.ts';
 import type { ServiceAllocators } from './service-allocation.ts';
@@ -36,7 +37,7 @@ export async function runServiceRepair(
     } catch (error) {
       if (!signal.aborted) log.warn('could not repair the allocations of Services', { error });
     }
-    await clock.sleepMs(PERIOD_MS, signal).catch(() => undefined);
+    await pause(clock, PERIOD_MS, signal);
   }
 }
 

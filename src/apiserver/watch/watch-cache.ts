@@ -1,6 +1,8 @@
+import { backoffMs } from '../../process/backoff.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { isReason, StatusError } from '../../api/status.ts';
+import { pause } from '../../process/pause.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import type { Storage, StorageBatch, StorageEvent, StorageWatch } from '../storage/storage.ts';
 import { EventRing, type CacheEvent } from './event-ring.ts';
@@ -131,7 +133,7 @@ export class WatchCache {
   /** Keeps the cache up to date until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log, prefix } = this.#options;
-    let retryMs = RETRY_MS;
+    let failures = 1;
     let mustList = true;
     while (!signal.aborted) {
       const before = this.#revision;
@@ -142,13 +144,13 @@ export class WatchCache {
       } catch (error) {
         if (signal.aborted) break;
         mustList ||= isReason(error, 'Expired');
-        retryMs = this.#revision > before ? RETRY_MS : Math.min(retryMs * 2, RETRY_MS_MAX);
+        failures = this.#revision > before ? 1 : failures + 1;
         // A store that is gone ends the watch of every kind: one line for all, as they are alike.
         if (isReason(error, 'ServiceUnavailable'))
           log.warn('a watch of the store ended, taking it up again', { error });
         else log.warn('watch of the store ended, taking it up again', { prefix, mustList, error });
       }
-      await clock.sleepMs(retryMs, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, backoffMs(failures, RETRY_MS, RETRY_MS_MAX), signal);
     }
     clearTimeout(this.#progressTimer);
     this.#isOver = true;

@@ -3,6 +3,7 @@ import type { Lease, Node, Pod } from '../../api/objects.ts';
 import { type EventRecorder, referenceTo } from '../../client/event-recorder.ts';
 import type { Informer } from '../../client/informer.ts';
 import { nodes } from '../../client/resources.ts';
+import { pause } from '../../process/pause.ts';
 import { type ProbeResult } from '../../wire/tcp-probe.ts';
 import type { ControllerContext } from '../controller.ts';
 import { markPodsNotReady } from './mark-pods-not-ready.ts';
@@ -61,7 +62,7 @@ export class NodeMonitor {
       });
       const leftMs = startMs + PERIOD_MS - context.clock.monotonicMs();
       // Never at once: what was written meanwhile is to be read first.
-      await context.clock.sleepMs(Math.max(PAUSE_MS, leftMs), signal).catch(() => undefined);
+      await pause(context.clock, Math.max(PAUSE_MS, leftMs), signal);
     }
   }
 

@@ -3,6 +3,7 @@ import type { Node, Pod } from '../../api/objects.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { disruptPod } from '../../client/disrupt-pod.ts';
 import { nodes, pods } from '../../client/resources.ts';
+import { pause } from '../../process/pause.ts';
 import type { Runnable } from '../../process/run-together.ts';
 import { readyStatus } from './node-health.ts';
 import { type ControllerContext, type CreateController } from '../controller.ts';
@@ -28,7 +29,7 @@ export const createPodGarbageCollector: CreateController = (context): Runnable =
       await Promise.all([podInformer.synced(signal), nodeInformer.synced(signal)]);
       while (!signal.aborted) {
         await collect(missing, signal);
-        await context.clock.sleepMs(PERIOD_MS, signal).catch(() => undefined);
+        await pause(context.clock, PERIOD_MS, signal);
       }
     },
   };

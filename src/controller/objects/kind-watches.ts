@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../api/objects.ts';
 import type { Resource } from '../../client/api-client.ts';
 import { createInformer, type Informer } from '../../client/informer.ts';
+import { pause } from '../../process/pause.ts';
 import type { ControllerContext } from '../controller.ts';
 import { type Discovered, discoverResources } from './discover-resources.ts';
 
@@ -72,7 +73,7 @@ export class KindWatches {
         waitMs = DISCOVER_AGAIN_MS;
         if (!signal.aborted) log.debug('discovery gave no answer', { error });
       }
-      await clock.sleepMs(waitMs, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, waitMs, signal);
     }
     this.#first.resolve(undefined);
     await Promise.all([...this.#watched.values()].map(async ({ done }) => done));

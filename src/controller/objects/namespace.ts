@@ -3,6 +3,7 @@ import { isDeleting } from '../../api/object-facts.ts';
 import type { KubeObject, ListOf, Namespace } from '../../api/objects.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { namespaces, pods } from '../../client/resources.ts';
+import { backoffMs } from '../../process/backoff.ts';
 import { type ControllerContext, type CreateController, queuedController } from '../controller.ts';
 import { type Discovered, type DiscoveredResource, discoverResources } from './discover-resources.ts';
 import { conditionsFor, type Emptied, isEmpty, type Left } from './namespace-status.ts';
@@ -18,7 +19,7 @@ const PAGE = 500;
 export const createNamespaceController: CreateController = (context) => {
   const informer = context.informers.of(namespaces);
   const podInformer = context.informers.of(pods);
-  /** How long each namespace waits next. */
+  /** How often each namespace has waited. */
   const waits = new Map<string, number>();
   return queuedController({
     name: 'namespace',
@@ -46,9 +47,9 @@ export const createNamespaceController: CreateController = (context) => {
       signal.throwIfAborted();
       await writeConditions(context, namespace, emptied, signal);
       if (isEmpty(emptied)) return finalize(context, name, signal);
-      const waitMs = waits.get(name) ?? AGAIN_MIN_MS;
-      waits.set(name, Math.min(AGAIN_MAX_MS, waitMs * 2));
-      queue.addAfter(name, waitMs);
+      const count = (waits.get(name) ?? 0) + 1;
+      waits.set(name, count);
+      queue.addAfter(name, backoffMs(count, AGAIN_MIN_MS, AGAIN_MAX_MS));
     },
   });
 };

@@ -4,6 +4,7 @@ import { addUsage, countedBy, pickUsage, quotaMatches, type Usage, usageOf } fro
 import { ignoring } from '../../api/status.ts';
 import { resourceQuotas } from '../../client/resources.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
+import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, splitKey } from '../controller.ts';
 import { QuotaKinds } from './resource-quota-kinds.ts';
@@ -56,7 +57,7 @@ export const createResourceQuotaController: CreateController = (context) => {
   const again = {
     run: async (signal: AbortSignal) => {
       while (!signal.aborted) {
-        await clock.sleepMs(COUNT_EVERY_MS, signal).catch(() => undefined); // rejects only when aborted
+        await pause(clock, COUNT_EVERY_MS, signal);
         countAll();
       }
     },

@@ -1,3 +1,5 @@
+import { backoffMs } from '../../process/backoff.ts';
+
 /** After the first failure; doubled by each that follows. */
 const FIRST_DELAY_MS = 1_000;
 /** As a container's that crashes. */
@@ -25,7 +27,7 @@ export class FailureBackoff {
     const before = this.#failures.get(key);
     if (before !== undefined && nowMs < before.untilMs) return undefined;
     const count = (before?.count ?? 0) + 1;
-    const delayMs = Math.min(FIRST_DELAY_MS * 2 ** (count - 1), DELAY_MAX_MS);
+    const delayMs = backoffMs(count, FIRST_DELAY_MS, DELAY_MAX_MS);
     this.#failures.set(key, { count, untilMs: nowMs + delayMs });
     return delayMs;
   }

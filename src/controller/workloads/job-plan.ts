@@ -1,6 +1,7 @@
 import { isDeleting } from '../../api/object-facts.ts';
 import type { Job, Pod } from '../../api/objects.ts';
 import { isPodActive, isPodReady, isPodTerminal } from '../../api/pod-facts.ts';
+import { backoffMs } from '../../process/backoff.ts';
 import { parseRanges } from './index-ranges.ts';
 import {
   endOf,
@@ -246,7 +247,7 @@ function manage(state: JobState, tally: Tally): Steps {
   const missing = wanted - active.length - (replacesOnlyFailed(job) ? tally.terminating : 0);
   if (missing <= 0) return steps;
   const isPerIndex = job.spec?.backoffLimitPerIndex !== undefined;
-  const waitMs = isPerIndex ? 0 : backoffMs(failures) - (nowMs - failures.lastMs);
+  const waitMs = isPerIndex ? 0 : failureDelayMs(failures) - (nowMs - failures.lastMs);
   if (waitMs > 0) return { ...steps, againInMs: waitMs };
   const count = Math.min(missing, BURST);
   if (!isIndexed(job)) return { ...steps, create: Array.from({ length: count }, () => ({})) };
@@ -259,8 +260,8 @@ function wantedActive({ spec }: Job, { active, succeeded }: Tally): number {
   return Math.max(0, Math.min(parallelism, spec.completions - succeeded));
 }
 
-function backoffMs({ count }: FailureRecord): number {
-  return count === 0 ? 0 : Math.min(BACKOFF_FIRST_MS * 2 ** (count - 1), BACKOFF_MAX_MS);
+function failureDelayMs({ count }: FailureRecord): number {
+  return backoffMs(count, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
 }
 
 /** Pods to do without: of an index twice, or of none, whatever their number. */
@@ -304,7 +305,7 @@ function createIndexes(
     }
     const { counted, ignored } = failuresBefore(predecessor);
     const lastMs = finishedMs(predecessor);
-    const waitMs = backoffMs({ count: counted + ignored + 1, lastMs }) - (nowMs - lastMs);
+    const waitMs = failureDelayMs({ count: counted + ignored + 1, lastMs }) - (nowMs - lastMs);
     if (waitMs <= 0) create.push({ index, predecessor });
     else againInMs = Math.min(waitMs, againInMs ?? Infinity);
   }

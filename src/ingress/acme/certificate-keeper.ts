@@ -3,6 +3,7 @@ import { isReason } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { runLeaderElection } from '../../client/leader-election.ts';
 import { secrets } from '../../client/resources.ts';
+import { backoffMs } from '../../process/backoff.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { createKey, createSigningRequest, readCertificate } from '../../pki/pki.ts';
@@ -137,7 +138,7 @@ export class CertificateKeeper {
     } catch (error) {
       signal.throwIfAborted();
       const count = (this.#failures.get(secret)?.count ?? 0) + 1;
-      const untilMs = clock.monotonicMs() + Math.min(RETRY_MS_MIN * 4 ** (count - 1), RETRY_MS_MAX);
+      const untilMs = clock.monotonicMs() + backoffMs(count, RETRY_MS_MIN, RETRY_MS_MAX, 4);
       const why = error instanceof Error ? error.message : String(error);
       this.#failures.set(secret, { count, untilMs, why });
       log.warn('no certificate', { secret, hosts, error });

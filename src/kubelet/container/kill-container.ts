@@ -1,5 +1,6 @@
 import type { Container, Pod } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
+import { pause } from '../../process/pause.ts';
 import type { KubeletDeps } from '../kubelet-deps.ts';
 import { runHook } from './lifecycle-hook.ts';
 import type { KillReason } from '../pod-actions.ts';
@@ -91,7 +92,7 @@ async function withinMs(
 ): Promise<void> {
   const stop = new AbortController();
   const both = AbortSignal.any([signal, stop.signal]);
-  const timer = deps.clock.sleepMs(limitMs, both).catch(() => undefined);
+  const timer = pause(deps.clock, limitMs, both);
   try {
     await Promise.race([work(both), timer]);
   } finally {

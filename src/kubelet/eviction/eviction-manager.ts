@@ -3,6 +3,7 @@ import { qosClass } from '../../api/qos-class.ts';
 import { isTolerated } from '../../api/toleration.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import type { NodeEvent } from '../node/node-events.ts';
 import { describePod, isStaticPod, podUid } from '../pod-identity.ts';
 import type { PodEnd } from '../pod-worker.ts';
@@ -94,7 +95,7 @@ export class EvictionManager {
         if (!signal.aborted) log.warn('what is left on the board cannot be told', { error });
       }
       if (evicted.length > 0) await this.#untilGone(evicted, signal);
-      else await clock.sleepMs(this.#isClose ? LOOK_CLOSE_MS : LOOK_MS, signal).catch(() => undefined);
+      else await pause(clock, this.#isClose ? LOOK_CLOSE_MS : LOOK_MS, signal);
     }
   }
 
@@ -163,7 +164,7 @@ export class EvictionManager {
     const { clock, isGone } = this.#options;
     const endMs = clock.monotonicMs() + CLEANUP_MS;
     while (!signal.aborted && clock.monotonicMs() < endMs && !evicted.every((pod) => isGone(podUid(pod))))
-      await clock.sleepMs(CLEANUP_LOOK_MS, signal).catch(() => undefined);
+      await pause(clock, CLEANUP_LOOK_MS, signal);
   }
 }
 

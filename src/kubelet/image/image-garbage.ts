@@ -2,6 +2,7 @@ import type { Clock } from '../../process/clock.ts';
 import type { Images, Runtime, RuntimeImage } from '../../host/cri/cri.ts';
 import type { Log } from '../../process/log.ts';
 import { formatBytes } from '../../api/quantity.ts';
+import { pause } from '../../process/pause.ts';
 import type { NodeEvent } from '../node/node-events.ts';
 
 interface ImageGarbageOptions {
@@ -59,7 +60,7 @@ export class ImageGarbage {
       } catch (error) {
         if (!signal.aborted) log.warn('images cannot be tidied up', { error });
       }
-      await clock.sleepMs(CHECK_MS, signal).catch(() => undefined);
+      await pause(clock, CHECK_MS, signal);
     }
   }
 

@@ -6,6 +6,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { leases } from '../../client/resources.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { unlessAborted } from '../../process/until-aborted.ts';
 
 interface NodeLeaseOptions {
@@ -58,7 +59,7 @@ export class NodeLease {
       if (this.#isAsked && delayMs === renewMs) continue;
       const stop = new AbortController();
       this.#wake = () => stop.abort();
-      await clock.sleepMs(delayMs, AbortSignal.any([signal, stop.signal])).catch(() => undefined);
+      await pause(clock, delayMs, AbortSignal.any([signal, stop.signal]));
       this.#wake = () => undefined;
     }
   }

@@ -4,6 +4,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { nodes } from '../../client/resources.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { nodeEvents } from './node-events.ts';
 import type { NodeEvent } from './node-events.ts';
 import { hasStatusChanged, newNode, nodeLabels, nodeStatus } from './node-object.ts';
@@ -68,7 +69,7 @@ export class NodeReporter {
       if (this.#isDirty && delayMs === checkMs) continue;
       const stop = new AbortController();
       this.#wake = () => stop.abort();
-      await clock.sleepMs(delayMs, AbortSignal.any([signal, stop.signal])).catch(() => undefined);
+      await pause(clock, delayMs, AbortSignal.any([signal, stop.signal]));
       this.#wake = () => undefined;
     }
   }

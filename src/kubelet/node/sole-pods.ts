@@ -8,6 +8,7 @@ import { pods } from '../../client/resources.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import type { RestartTimer } from '../../host/restart-timer.ts';
+import { pause } from '../../process/pause.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { describePod, podName, podNamespace, podUid } from '../pod-identity.ts';
 import type { PodEnd } from '../pod-worker.ts';
@@ -110,7 +111,7 @@ export class SolePods {
         () => undefined,
       );
     while (!signal.aborted) {
-      await clock.sleepMs(LOOK_MS, signal).catch(() => undefined);
+      await pause(clock, LOOK_MS, signal);
       if (signal.aborted) break;
       for (const uids of [this.#held, this.#pinned])
         for (const uid of uids.keys()) if (kubelet().isGone(uid)) uids.delete(uid);

@@ -2,6 +2,7 @@ import { isReason } from '../../api/status.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { POD_UID } from './cri-labels.ts';
 
 interface PlegOptions {
@@ -82,7 +83,7 @@ export class Pleg {
         hasComplained = true;
       }
       const everyMs = this.#hasEvents ? RELIST_WITH_EVENTS_MS : RELIST_MS;
-      await clock.sleepMs(everyMs, signal).catch(() => undefined);
+      await pause(clock, everyMs, signal);
     }
   }
 
@@ -99,7 +100,7 @@ export class Pleg {
         if (!signal.aborted) log.debug('the event stream broke', { error });
       }
       this.#hasEvents = false;
-      await clock.sleepMs(RECONNECT_MS, signal).catch(() => undefined);
+      await pause(clock, RECONNECT_MS, signal);
     }
   }
 }

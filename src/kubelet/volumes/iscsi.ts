@@ -5,7 +5,7 @@ import { exec, execAny } from '../../host/exec.ts';
 import { iscsiDisk, iscsiTargetOf, loginIscsi, logoutUnused } from '../../host/iscsi.ts';
 import { bindMount, mountFileSystem, readMounts } from '../../host/mount.ts';
 import { mountOnce, unmountVolume } from './mounted-directory.ts';
-import { Turns } from './turns.ts';
+import { Turns } from '../../process/turns.ts';
 import { volumeDirectory } from './volume-directory.ts';
 import { giveVolumeToGroup } from './volume-ownership.ts';
 import type { PersistentPlugin, VolumeHost, VolumePlugin } from './volume-plugin.ts';
@@ -66,7 +66,7 @@ export function iscsiPlugin(host: VolumeHost): VolumePlugin & PersistentPlugin {
     const { iqn, lun, fsType: type = 'ext4', readOnly = false } = source;
     // Mounted once for all pods, and given to each by its own name: what is at `path` is ready.
     const shared = join(host.rootDir, 'plugins', ISCSI, `${iqn}-lun-${lun}`);
-    await turns.take(iqn, async () =>
+    await turns.run(iqn, async () =>
       mountOnce(path, async () => {
         await mountOnce(shared, async () => {
           const disk = await attach(pod, source, signal);
@@ -105,7 +105,7 @@ export function iscsiPlugin(host: VolumeHost): VolumePlugin & PersistentPlugin {
       if (disk === undefined) return unmountVolume(path);
       const shared = join(host.rootDir, 'plugins', ISCSI);
       const target = (await iscsiTargetOf(disk)) ?? '';
-      await turns.take(target, async () => {
+      await turns.run(target, async () => {
         const users = (await readMounts()).filter(({ source }) => source === disk);
         const staged = users.find((one) => one.path.startsWith(`${shared}/`));
         // The pod's own goes last: it tells after a restart that there is more to do.

@@ -3,6 +3,7 @@ import { errorText } from '../../api/error-text.ts';
 import type { Pod, Volume } from '../../api/objects.ts';
 import { StatusError } from '../../api/status.ts';
 import { mountsBelow } from '../../host/mount.ts';
+import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { ClaimUsageReader } from './claim-usage.ts';
 import { claimPlugin } from './claim-volume.ts';
@@ -125,7 +126,7 @@ export function createPodVolumes(host: VolumeHost): PodVolumes {
 
   async function refreshAll(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await host.clock.sleepMs(REFRESH_MS, signal).catch(() => undefined);
+      await pause(host.clock, REFRESH_MS, signal);
       for (const pod of host.pods()) {
         if (signal.aborted) return;
         const uid = pod.metadata?.uid ?? '';

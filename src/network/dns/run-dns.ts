@@ -5,6 +5,7 @@ import { createInformer, type Informer } from '../../client/informer.ts';
 import { configMaps } from '../../client/resources.ts';
 import { systemClock, type Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { runHealth } from '../health.ts';
@@ -91,7 +92,7 @@ export async function runDns(options: DnsOptions, signal: AbortSignal): Promise<
       await runDnsServer({ host: listenAddress, port, answerer, log }, signal).catch((error: unknown) =>
         log.warn('cannot serve DNS, trying again', { error, listenAddress }),
       );
-      await clock.sleepMs(RETRY_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, RETRY_MS, signal);
     }
   };
   const parts = [
@@ -174,6 +175,6 @@ async function publish(options: DnsOptions, clock: Clock, signal: AbortSignal): 
     } catch (error) {
       if (!signal.aborted) log.warn('cannot publish the DNS server', { error });
     }
-    await clock.sleepMs(PUBLISH_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(clock, PUBLISH_MS, signal);
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import type { NetLinks } from '../../host/net-links.ts';
+import { pause } from '../../process/pause.ts';
 import { announceAddress } from '../announce-address.ts';
 
 /** `hold`: this board answers for the address. `yield`: another one is to, and this one stays until it does. */
@@ -84,7 +85,7 @@ export class AddressHolder {
     await this.#put(address, signal);
     const announcing = announceAddress({ address, device, links, clock, log }, signal);
     while (!signal.aborted) {
-      await clock.sleepMs(RENEW_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, RENEW_MS, signal);
       if (!signal.aborted) await this.#put(address, signal);
     }
     await announcing;
@@ -102,7 +103,7 @@ export class AddressHolder {
         this.#held.delete(address);
         return this.#remove(address);
       }
-      await clock.sleepMs(LOOK_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(clock, LOOK_MS, signal);
     }
   }
 

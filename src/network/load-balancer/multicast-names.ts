@@ -1,6 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import { pause } from '../../process/pause.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { askedNames, encodeNames } from '../dns/packet.ts';
 
@@ -41,7 +42,7 @@ export class MulticastNames {
     if (gone.length > 0) this.#send(encodeNames(gone, 0));
     if (fresh.length === 0) return;
     this.#send(encodeNames(fresh, TTL_SECONDS));
-    await this.#options.clock.sleepMs(AGAIN_MS, signal).catch(() => undefined); // rejects only when aborted
+    await pause(this.#options.clock, AGAIN_MS, signal);
     const still = fresh.filter(([name, address]) => this.#names.get(name) === address);
     if (still.length > 0) this.#send(encodeNames(still, TTL_SECONDS));
   }

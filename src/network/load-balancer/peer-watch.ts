@@ -1,4 +1,5 @@
 import type { Clock } from '../../process/clock.ts';
+import { pause } from '../../process/pause.ts';
 import { probeTcp, type ProbeResult } from '../../wire/tcp-probe.ts';
 
 export interface PeerWatchOptions {
@@ -59,7 +60,7 @@ export class PeerWatch {
       await Promise.all(Array.from(this.#peers, async ([name, peer]) => this.#look(name, peer)));
       const isUnsure = this.#peers.values().some(({ isAlive, silent }) => isAlive && silent > 0);
       const pauseMs = this.#peers.size === 0 ? 2 ** 30 : isUnsure ? LOOK_AGAIN_MS : LOOK_MS;
-      await clock.sleepMs(pauseMs, AbortSignal.any([signal, this.#wake.signal])).catch(() => undefined); // rejects only when aborted
+      await pause(clock, pauseMs, AbortSignal.any([signal, this.#wake.signal]));
     }
   }
 

@@ -9,6 +9,7 @@ import { systemClock, type Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { createNetLinks, type NetLinks } from '../../host/net-links.ts';
 import { createNft, type Nft } from '../../host/nft.ts';
+import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import { internalAddress } from '../pod-routes.ts';
@@ -129,8 +130,8 @@ class LoadBalancer {
         },
       );
       const wake = AbortSignal.any([signal, this.#changed.signal]);
-      await this.#clock.sleepMs(isDone ? SAY_AGAIN_MS : RETRY_MS, wake).catch(() => undefined);
-      if (!signal.aborted) await this.#clock.sleepMs(SETTLE_MS, signal).catch(() => undefined);
+      await pause(this.#clock, isDone ? SAY_AGAIN_MS : RETRY_MS, wake);
+      if (!signal.aborted) await pause(this.#clock, SETTLE_MS, signal);
     }
     await this.#holder.ended();
   }
@@ -197,7 +198,7 @@ class LoadBalancer {
       } catch (error) {
         if (!signal.aborted) log.warn('other boards cannot see that this one lives', { port: LIFE_PORT, error });
       }
-      await this.#clock.sleepMs(LISTEN_AGAIN_MS, signal).catch(() => undefined); // rejects only when aborted
+      await pause(this.#clock, LISTEN_AGAIN_MS, signal);
     }
   }
 }

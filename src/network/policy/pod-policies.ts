@@ -6,12 +6,13 @@ import { namespaces, networkPolicies, pods } from '../../client/resources.ts';
 import { systemClock, type Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { createNft, type Nft } from '../../host/nft.ts';
+import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { TableCommands } from '../../nft/command.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import type { Fragment } from '../../nft/table.ts';
 import { Doorbell } from '../../process/doorbell.ts';
-import { INGRESS_SERVICE } from '../../ingress/publish-ingress.ts';
+import { INGRESS_SERVICE } from '../../api/load-balancer.ts';
 import { planPolicies, type PolicyPod } from './policy-plan.ts';
 import { policyTable } from './policy-table.ts';
 
@@ -133,7 +134,7 @@ export class PodPolicies {
         if (signal.aborted) break;
         this.#waiting.push(...waiting);
         this.#options.log.error('network policies are not in force as they should be', { error });
-        await this.#clock.sleepMs(RETRY_MS, signal).catch(() => undefined); // rejects only when aborted
+        await pause(this.#clock, RETRY_MS, signal);
       }
     }
   }

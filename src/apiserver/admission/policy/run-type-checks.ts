@@ -2,6 +2,7 @@ import type { ValidatingAdmissionPolicy } from '../../../api/objects.ts';
 import { ignoring } from '../../../api/status.ts';
 import type { Clock } from '../../../process/clock.ts';
 import type { Log } from '../../../process/log.ts';
+import { pause } from '../../../process/pause.ts';
 import type { Registry } from '../../registry/registry.ts';
 import { typeWarnings } from './type-warnings.ts';
 
@@ -46,7 +47,7 @@ export async function runTypeChecks({ registry, clock, log }: ChecksOptions, sig
         waitMs = RETRY_MS;
       }
     }
-    await clock.sleepMs(waitMs, AbortSignal.any([signal, wake.signal])).catch(() => undefined); // woken or aborted
+    await pause(clock, waitMs, AbortSignal.any([signal, wake.signal]));
   }
 }
 

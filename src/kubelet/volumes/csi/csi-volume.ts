@@ -7,7 +7,7 @@ import { csiDrivers, volumeAttachments } from '../../../client/resources.ts';
 import { CAPABILITY } from '../../../host/csi/csi-node.ts';
 import { mountsBelow, unmountBelow } from '../../../host/mount.ts';
 import { unmountVolume } from '../mounted-directory.ts';
-import { Turns } from '../turns.ts';
+import { Turns } from '../../../process/turns.ts';
 import { volumeDirectory } from '../volume-directory.ts';
 import { giveVolumeToGroup } from '../volume-ownership.ts';
 import type { ClaimedVolume, PersistentPlugin, VolumeHost, VolumePlugin } from '../volume-plugin.ts';
@@ -196,7 +196,7 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
     const wantsAgain = async (): Promise<boolean> =>
       (await isDue(path)) && (await driverObject(wanted.driver, signal))?.spec.requiresRepublish === true;
     if (!isComplete || (await wantsAgain()))
-      await turns.take(`${wanted.driver}/${wanted.handle}`, async () =>
+      await turns.run(`${wanted.driver}/${wanted.handle}`, async () =>
         publish(pod, wanted, folder, isComplete, signal),
       );
     lookedMs.set(folder, host.clock.nowMs());
@@ -291,7 +291,7 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
     async teardown(folder, signal) {
       const data = await readVolumeData(folder);
       if (data === undefined) return removeFolder(folder);
-      await turns.take(`${data.driverName}/${data.volumeHandle}`, async () => {
+      await turns.run(`${data.driverName}/${data.volumeHandle}`, async () => {
         const path = join(folder, 'mount');
         await drivers.get(data.driverName).node.unpublish(data.volumeHandle, path, signal);
         await unmountVolume(path);

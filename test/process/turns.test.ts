@@ -1,5 +1,5 @@
 import t from 'tap';
-import { Turns } from '../../../src/apiserver/registry/turns.ts';
+import { Turns } from '../../src/process/turns.ts';
 
 const never = new AbortController().signal;
 

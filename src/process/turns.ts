@@ -18,4 +18,14 @@ export class Turns {
     signal.throwIfAborted();
     return end;
   }
+
+  /** Does `work` in its turn. */
+  async run<T>(key: string, work: () => Promise<T>): Promise<T> {
+    const end = await this.take(key, new AbortController().signal);
+    try {
+      return await work();
+    } finally {
+      end();
+    }
+  }
 }
