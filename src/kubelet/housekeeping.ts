@@ -12,7 +12,7 @@ import type { PodWorkers } from './pod-workers.ts';
 import type { StatusWriter } from './status/status-writer.ts';
 
 interface HousekeepingOptions {
-  readonly deps: KubeletDeps;
+  readonly deps: Pick<KubeletDeps, 'runtime' | 'clock' | 'log' | 'paths' | 'cgroups' | 'volumes'>;
   readonly store: PodStore;
   readonly workers: PodWorkers;
   readonly statuses: StatusWriter;

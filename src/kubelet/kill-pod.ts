@@ -2,8 +2,7 @@ import type { Container, Pod } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { RuntimeContainerStatus } from '../host/cri/cri.ts';
 import { restoreSpecs } from './runtime/cri-labels.ts';
-import { killContainer } from './container/kill-container.ts';
-import type { KubeletDeps } from './kubelet-deps.ts';
+import { killContainer, type KillDeps } from './container/kill-container.ts';
 import { findContainerSpec, isSidecar } from './pod-identity.ts';
 import type { RuntimePod } from './runtime/runtime-pod.ts';
 
@@ -16,7 +15,7 @@ import type { RuntimePod } from './runtime/runtime-pod.ts';
  * @throws AggregateError of what could not be stopped
  */
 export async function killPod(
-  deps: KubeletDeps,
+  deps: KillDeps,
   pod: Pod | undefined,
   runtimePod: RuntimePod,
   graceSeconds: number | undefined,

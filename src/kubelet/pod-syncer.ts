@@ -295,7 +295,11 @@ function deadlineIn(pod: Pod, before: PodStatus, nowMs: number): number | undefi
   return Date.parse(before.startTime) + seconds * 1000 - nowMs;
 }
 
-async function removeFromRuntime(deps: KubeletDeps, runtimePod: RuntimePod, signal: AbortSignal): Promise<void> {
+async function removeFromRuntime(
+  deps: Pick<KubeletDeps, 'runtime' | 'probeResults'>,
+  runtimePod: RuntimePod,
+  signal: AbortSignal,
+): Promise<void> {
   for (const { id } of runtimePod.containers) {
     await deps.runtime.removeContainer(id, signal);
     deps.probeResults.remove(id);

@@ -22,8 +22,11 @@ export interface KillRequest {
   readonly turn?: Promise<unknown>;
 }
 
+/** The kubelet's parts that stopping a container needs. */
+export type KillDeps = Pick<KubeletDeps, 'runtime' | 'clock' | 'log' | 'events' | 'httpHook'>;
+
 /** Stops a container: preStop hook, SIGTERM, SIGKILL, all within its grace (upstream killContainer). */
-export async function killContainer(deps: KubeletDeps, request: KillRequest, signal: AbortSignal): Promise<void> {
+export async function killContainer(deps: KillDeps, request: KillRequest, signal: AbortSignal): Promise<void> {
   const { pod, container, containerId } = request;
   const message = request.message === '' ? `Stopping container ${container.name}` : request.message;
   deps.events.emit(pod, { type: 'Normal', reason: 'Killing', message, container: container.name });
@@ -52,12 +55,7 @@ function terminationGrace(pod: Pod, container: Container, reason?: KillReason): 
   return own;
 }
 
-async function preStop(
-  deps: KubeletDeps,
-  request: KillRequest,
-  graceSeconds: number,
-  signal: AbortSignal,
-): Promise<void> {
+async function preStop(deps: KillDeps, request: KillRequest, graceSeconds: number, signal: AbortSignal): Promise<void> {
   const handler = request.container.lifecycle?.preStop;
   if (handler === undefined) return;
   await withinMs(
@@ -85,7 +83,7 @@ async function preStop(
 
 /** Waits for the work, but no longer than `limitMs`. */
 async function withinMs(
-  deps: KubeletDeps,
+  deps: KillDeps,
   limitMs: number,
   work: (limit: AbortSignal) => Promise<unknown>,
   signal: AbortSignal,

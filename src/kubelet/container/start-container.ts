@@ -9,7 +9,7 @@ import { containerEnvironment } from './container-environment.ts';
 import { containerDevices } from './container-devices.ts';
 import { containerMounts } from './container-mounts.ts';
 import { podLogDir } from '../kubelet-paths.ts';
-import { killContainer } from './kill-container.ts';
+import { killContainer, type KillDeps } from './kill-container.ts';
 import type { KubeletDeps } from '../kubelet-deps.ts';
 import { runHook } from './lifecycle-hook.ts';
 import { isStaticPod, podName, podNamespace } from '../pod-identity.ts';
@@ -34,9 +34,25 @@ export interface StartFacts {
 const DAMAGED_IMAGE =
   /content digest \S+: not found|unexpected EOF|parent snapshot .* does not exist|failed to read config content/;
 
+type StartDeps = KillDeps &
+  Pick<
+    KubeletDeps,
+    | 'images'
+    | 'puller'
+    | 'paths'
+    | 'objects'
+    | 'services'
+    | 'servicesSynced'
+    | 'devices'
+    | 'claimedDevices'
+    | 'limits'
+    | 'board'
+    | 'hostIps'
+  >;
+
 /** Pulls, creates and starts a container, and runs its postStart hook (upstream startContainer). @throws StartError */
 export async function startContainer(
-  deps: KubeletDeps,
+  deps: StartDeps,
   facts: StartFacts,
   container: Container,
   signal: AbortSignal,
@@ -76,7 +92,7 @@ function withoutRpc(text: string): string {
 }
 
 async function makeConfig(
-  deps: KubeletDeps,
+  deps: StartDeps,
   facts: StartFacts,
   container: Container,
   pulled: { readonly ref: string; readonly image: RuntimeImage | undefined },
@@ -109,7 +125,7 @@ async function makeConfig(
 
 /** Services of the pod's namespace, if it wants links to them, and `kubernetes` of the default namespace. */
 async function visibleServices(
-  deps: KubeletDeps,
+  deps: StartDeps,
   pod: Pod,
   signal: AbortSignal,
 ): Promise<Parameters<typeof serviceEnvironment>> {
@@ -120,7 +136,7 @@ async function visibleServices(
 }
 
 /** One more than the last container's; where the runtime has forgotten it, than the last log's. */
-async function restartCount(deps: KubeletDeps, pod: Pod, runtimePod: RuntimePod, name: string): Promise<number> {
+async function restartCount(deps: StartDeps, pod: Pod, runtimePod: RuntimePod, name: string): Promise<number> {
   const latest = latestContainer(runtimePod, name);
   if (latest !== undefined) return latest.attempt + 1;
   const files = await readdir(join(podLogDir(deps.paths, pod), name)).catch(() => []);
@@ -129,7 +145,7 @@ async function restartCount(deps: KubeletDeps, pod: Pod, runtimePod: RuntimePod,
 }
 
 /** `/var/log/containers/<pod>_<namespace>_<container>-<id>.log`, where log collectors look. */
-async function linkLog(deps: KubeletDeps, pod: Pod, name: string, id: string, logPath: string): Promise<void> {
+async function linkLog(deps: StartDeps, pod: Pod, name: string, id: string, logPath: string): Promise<void> {
   const link = join(deps.paths.containerLogsDir, `${podName(pod)}_${podNamespace(pod)}_${name}-${id}.log`);
   await symlink(join(podLogDir(deps.paths, pod), logPath), link).catch((error: unknown) =>
     deps.log.debug('a log cannot be linked', { link, error }),
@@ -137,7 +153,7 @@ async function linkLog(deps: KubeletDeps, pod: Pod, name: string, id: string, lo
 }
 
 async function postStart(
-  deps: KubeletDeps,
+  deps: StartDeps,
   facts: StartFacts,
   container: Container,
   containerId: string,

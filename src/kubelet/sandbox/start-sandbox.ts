@@ -10,8 +10,13 @@ import { podHostname, sandboxHostname } from './pod-hostname.ts';
 import { podUid } from '../pod-identity.ts';
 import { sandboxConfig } from './sandbox-config.ts';
 
+type SandboxDeps = Pick<
+  KubeletDeps,
+  'runtime' | 'runtimeHandler' | 'log' | 'events' | 'paths' | 'cgroups' | 'userNamespaces' | 'clusterDomain' | 'dns'
+>;
+
 /** The CRI configuration of the pod's sandbox as it is now. */
-export async function makeSandboxConfig(deps: KubeletDeps, pod: Pod, attempt: number): Promise<SandboxConfig> {
+export async function makeSandboxConfig(deps: SandboxDeps, pod: Pod, attempt: number): Promise<SandboxConfig> {
   return sandboxConfig(pod, {
     attempt,
     hostname: sandboxHostname(pod, podHostname(pod, deps.clusterDomain)),
@@ -30,7 +35,7 @@ export async function makeSandboxConfig(deps: KubeletDeps, pod: Pod, attempt: nu
  * @throws StatusError of the runtime, after the FailedCreatePodSandBox event
  */
 export async function startSandbox(
-  deps: KubeletDeps,
+  deps: SandboxDeps,
   pod: Pod,
   config: SandboxConfig,
   signal: AbortSignal,
@@ -55,7 +60,7 @@ export async function startSandbox(
 }
 
 /** `failed to reserve sandbox name "x_ns_uid_0": name "x_ns_uid_0" is reserved for "<id>"` */
-async function removeReserved(deps: KubeletDeps, pod: Pod, error: unknown, signal: AbortSignal): Promise<void> {
+async function removeReserved(deps: SandboxDeps, pod: Pod, error: unknown, signal: AbortSignal): Promise<void> {
   const named = /is reserved for "([0-9a-f]+)"/.exec(errorText(error))?.[1];
   const listed = await deps.runtime.listSandboxes(signal, podUid(pod));
   const stale = listed.filter(({ state }) => state !== 'ready').map(({ id }) => id);
