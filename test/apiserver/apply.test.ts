@@ -1,6 +1,7 @@
 import t from 'tap';
 import { call } from './http-client.ts';
 import { startTestCluster } from './test-cluster.ts';
+import { Empty } from '../empty.ts';
 
 interface Stored {
   readonly metadata: {
@@ -101,7 +102,7 @@ void t.test('server-side apply by kubectl', async (t) => {
     const { managedFields = [] } = (await get('web')).metadata;
     t.match(
       managedFields.find(({ manager }) => manager === 'me'),
-      { subresource: 'status', fieldsV1: { 'f:status': { 'f:replicas': {} } } },
+      { subresource: 'status', fieldsV1: { 'f:status': { 'f:replicas': Empty } } },
     );
     const missing = await call(cluster, 'PATCH', `${path}x/status?fieldManager=me`, {
       headers,

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { startTestCluster } from './test-cluster.ts';
+import { Empty } from '../empty.ts';
 
 const HEAD = { apiVersion: 'resource.k8s.io/v1' };
 
@@ -17,7 +18,7 @@ void t.test('claims of devices are filled in, checked, and stay what they ask fo
   const created = JSON.parse(await create(claim('good', { name: 'one', exactly }))) as Record<string, unknown>;
   t.match(created, {
     spec: { devices: { requests: [{ exactly: { allocationMode: 'ExactCount', count: 1 } }] } },
-    status: {},
+    status: Empty,
   });
   const patch = ['patch', 'resourceclaim', 'good', '--type=json', '-p'];
   await t.rejects(

@@ -4,6 +4,7 @@ import type { EtcdReason } from '../../src/store/etcd-api/etcd-error.ts';
 import { COMPARE_RESULT, COMPARE_TARGET, SORT_ORDER, SORT_TARGET } from '../../src/store/etcd-api/kv.ts';
 import type { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp } from '../../src/store/etcd-api/kv.ts';
 import type { Test } from 'tap';
+import { Empty } from '../empty.ts';
 
 const NO_BYTES = Buffer.alloc(0);
 const FROM_KEY = Buffer.from([0]);
@@ -105,7 +106,7 @@ export function storeContract(t: Test, name: string, open: (t: Test) => Promise<
     const limited = await client.range({ ...range, limit: 2 });
     t.same([names(limited.kvs), limited.count, limited.more], [['l/a', 'l/b'], 3, true]);
     t.match(await client.range({ ...range, limit: 3 }), { more: false, count: 3 });
-    t.match(await client.range({ ...range, countOnly: true }), { count: 3, kvs: [] });
+    t.match(await client.range({ ...range, countOnly: true }), { count: 3, kvs: Empty });
     const keysOnly = await client.range({ ...range, keysOnly: true });
     t.same([keysOnly.kvs.length, keysOnly.kvs[0]?.value.length], [3, 0]);
     const sort = { sortOrder: SORT_ORDER.descend, sortTarget: SORT_TARGET.mod };

@@ -17,6 +17,7 @@ import { createFakeClock } from '../fake/clock.ts';
 import { FakeRuntime } from '../fake/cri.ts';
 import { manualProcesses } from '../fake/cri-process.ts';
 import { made, sandboxOf } from './runtime-state.ts';
+import { Empty } from '../empty.ts';
 
 const { signal } = new AbortController();
 
@@ -143,7 +144,7 @@ void t.test('staticPod() names and marks the pod of a file; planMirrors() shows 
   t.same(planMirrors([pod], []).create.length, 1);
   t.same(planMirrors([], [mirror]).remove.length, 1);
   const changed = staticPod(`${text}\n`, '/m/web.yaml', 'w1');
-  t.match(planMirrors([changed], [mirror]), { create: [], remove: [{}] }, 'first the old one must go');
+  t.match(planMirrors([changed], [mirror]), { create: Empty, remove: [Object] }, 'first the old one must go');
   t.end();
 });
 

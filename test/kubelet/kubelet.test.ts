@@ -100,7 +100,7 @@ void t.test('the status of a pod that ends goes on until it is gone', async (t) 
   const stateOf = async (container: string): Promise<object> =>
     (await status()).containerStatuses?.find(({ name }) => name === container)?.state ?? {};
   await board.until('the one that has ended is shown so', async () => 'terminated' in (await stateOf('quick')));
-  t.match(await stateOf('main'), { running: {} });
+  t.match(await stateOf('main'), { running: Object });
   const ready = (await status()).conditions?.find(({ type }) => type === 'Ready');
   t.match(ready, { status: 'False', reason: 'ContainersNotReady' });
   t.ok((await status()).podIP, 'it still has its address');

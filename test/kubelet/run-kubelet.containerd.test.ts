@@ -260,7 +260,7 @@ void t.test(
           return isNew && main?.ready === true;
         };
         const pod = await cluster.untilPod('web', 'running again', isBack);
-        t.match(pod.status?.containerStatuses, [{ restartCount: 1, lastState: { terminated: {} } }]);
+        t.match(pod.status?.containerStatuses, [{ restartCount: 1, lastState: { terminated: Object } }]);
         t.match(pod.status?.initContainerStatuses, [{ state: { terminated: { exitCode: 0 } } }]);
         const runtime = new CriRuntime(containerd.channel);
         const { signal } = new AbortController();

@@ -10,7 +10,7 @@ void t.test('the example becomes the inventory of its boards', async (t) => {
   const inventory = JSON.parse(shelfInventory(await loadShelfFile(EXAMPLE), '/home/ann')) as unknown;
   t.match(inventory, {
     all: { vars: { ansible_user: 'pi', bramble_release: '/home/ann/dist/bramble-arm64.tar.gz' } },
-    control: { hosts: { c1: { ansible_host: '192.168.1.51' }, c3: {} } },
+    control: { hosts: { c1: { ansible_host: '192.168.1.51' }, c3: Object } },
     workers: { hosts: { w2: { bramble_labels: { 'example.com/disk': 'nvme' } } } },
   });
 });

@@ -10,6 +10,7 @@ import { customType, type MergeSchema } from '../../../src/api/apply/schema-type
 import { ShapeTypes } from '../../../src/api/apply/shape-type.ts';
 import type { UnknownObject } from '../../../src/api/objects.ts';
 import { builtInShapes } from '../../../src/api/schema/load.ts';
+import { Empty } from '../../empty.ts';
 
 /** One write, and what sigs.k8s.io/structured-merge-diff v6.3.3 made of it. */
 interface Step {
@@ -150,6 +151,6 @@ void t.test('trackUpdate() makes the oldest of more than ten updaters one', asyn
   t.equal(live.entries.length, 10);
   t.match(live.entries[0], {
     manager: 'ancient-changes',
-    fieldsV1: { 'f:field0': {}, 'f:field1': {}, 'f:field2': {}, 'f:field3': {} },
+    fieldsV1: { 'f:field0': Empty, 'f:field1': Empty, 'f:field2': Empty, 'f:field3': Empty },
   });
 });

@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { JsonSchema, ValidationRule } from '../../../src/api/custom/json-schema.ts';
 import { Rules } from '../../../src/api/custom/rules.ts';
+import { Empty } from '../../empty.ts';
 
 const withRules = (schema: JsonSchema, ...rules: ValidationRule[]): JsonSchema => ({
   ...schema,
@@ -82,10 +83,13 @@ void t.test('what broke a rule before and stays as it is is told apart', (t) => 
   const rules = new Rules(SCHEMA);
   const before = { value: object({ labels: { a: 'b' } }) };
   t.match(rules.validate(object({ min: 1, labels: { a: 'b' } }), before), {
-    errors: [],
+    errors: Empty,
     old: [{ field: 'spec.labels[a]' }],
   });
-  t.match(rules.validate(object({ labels: { a: 'c' } }), before), { errors: [{ field: 'spec.labels[a]' }], old: [] });
+  t.match(rules.validate(object({ labels: { a: 'c' } }), before), {
+    errors: [{ field: 'spec.labels[a]' }],
+    old: Empty,
+  });
   t.end();
 });
 

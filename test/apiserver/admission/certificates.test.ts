@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../src/api/objects.ts';
 import type { UserInfo } from '../../../src/apiserver/authentication/authenticator.ts';
 import { createKey, createSigningRequest } from '../../../src/pki/pki.ts';
 import { ADMIN, DecisionServer, messageOf } from '../decision-server.ts';
+import { Empty } from '../../empty.ts';
 
 const REQUESTS = 'certificatesigningrequests.certificates.k8s.io';
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet';
@@ -25,7 +26,7 @@ function withCondition(stored: KubeObject, type: string): KubeObject {
 void t.test('a request is its sender, whatever it says', async (t) => {
   const server = await DecisionServer.start();
   const stored = await server.create(REQUESTS, await asking('a', KUBELET_CLIENT, 'system:nodes'), BOB);
-  t.match(stored, { spec: { username: 'bob', uid: 'u', groups: ['system:authenticated'] }, status: {} });
+  t.match(stored, { spec: { username: 'bob', uid: 'u', groups: ['system:authenticated'] }, status: Empty });
 });
 
 void t.test('only who may approve for a signer approves, and once', async (t) => {

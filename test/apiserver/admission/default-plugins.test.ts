@@ -2,6 +2,7 @@ import t from 'tap';
 import type { KubeObject, Namespace, Pod } from '../../../src/api/objects.ts';
 import type { UserInfo } from '../../../src/apiserver/authentication/authenticator.ts';
 import { ACCOUNT, ADMIN, DecisionServer, POD, messageOf } from '../decision-server.ts';
+import { Empty } from '../../empty.ts';
 
 void t.test('a new pod is defaulted and admitted as upstream does it', async (t) => {
   const server = await DecisionServer.start();
@@ -22,7 +23,7 @@ void t.test('a new pod is defaulted and admitted as upstream does it', async (t)
   t.match(spec?.containers[0], {
     imagePullPolicy: 'IfNotPresent',
     terminationMessagePolicy: 'File',
-    resources: {},
+    resources: Empty,
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true }],
   });
   t.match(spec?.volumes?.[0]?.name, /^kube-api-access-[a-z0-9]{5}$/);

@@ -12,6 +12,7 @@ import { silentLog } from '../../../src/process/log.ts';
 import { createAuthority, issue } from '../../../src/pki/pki.ts';
 import { call } from '../http-client.ts';
 import { startTestCluster } from '../test-cluster.ts';
+import { Empty } from '../../empty.ts';
 
 const { signal } = new AbortController();
 const EMPTY = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration' };
@@ -163,7 +164,7 @@ void t.test('tokenFileAuthenticator() reads what kube-apiserver reads, and never
   t.match(await tokens.authenticateToken('abc', [], signal), {
     user: { name: 'ada', uid: '1', groups: ['cooks', 'system:masters'] },
   });
-  t.match(await tokens.authenticateToken('def', [], signal), { user: { name: 'bo "b"', uid: '2', groups: [] } });
+  t.match(await tokens.authenticateToken('def', [], signal), { user: { name: 'bo "b"', uid: '2', groups: Empty } });
   t.equal(await tokens.authenticateToken('', [], signal), null);
   t.throws(() => tokenFileAuthenticator('a,b,c\nsecret,x'), { message: /^token file: line 2 must have at least/ });
 });

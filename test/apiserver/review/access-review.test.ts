@@ -2,6 +2,7 @@ import t from 'tap';
 import type { UnknownObject } from '../../../src/api/objects.ts';
 import type { UserInfo } from '../../../src/apiserver/authentication/authenticator.ts';
 import { ADMIN, DecisionServer, messageOf } from '../decision-server.ts';
+import { Empty } from '../../empty.ts';
 
 const NODE: UserInfo = {
   name: 'system:node:w1',
@@ -70,7 +71,7 @@ void t.test('tokenreviews say of a bad token that it is bad', async (t) => {
   const server = await DecisionServer.start();
   const reviews = 'tokenreviews.authentication.k8s.io';
   t.match(await server.create(reviews, { spec: { token: 'x' } }), {
-    status: { user: {}, error: 'invalid bearer token' },
+    status: { user: Empty, error: 'invalid bearer token' },
   });
   t.equal(
     await messageOf(server.create(reviews, { spec: {} })),

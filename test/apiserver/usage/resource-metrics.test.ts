@@ -89,5 +89,5 @@ void t.test('metrics of nodes and pods come from their kubelets', async (t) => {
   t.equal(await countOf('namespaces/kube-system/pods'), 0);
   containers = {};
   t.equal(await countOf('pods'), 0, 'a container without numbers: half a pod does not count');
-  t.match(await get('services'), [404, {}]);
+  t.match(await get('services'), [404, Object]);
 });

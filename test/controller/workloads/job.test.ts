@@ -4,6 +4,7 @@ import { jobs, pods } from '../../../src/client/resources.ts';
 import { createJobController } from '../../../src/controller/workloads/job.ts';
 import { createTtlAfterFinishedController } from '../../../src/controller/workloads/ttl-after-finished.ts';
 import { type FakeCluster, startCluster } from '../cluster.ts';
+import { Empty } from '../../empty.ts';
 
 const KEY = { namespace: 'ns', name: 'sum' };
 
@@ -59,7 +60,7 @@ void t.test('a Job runs so many pods at a time until enough have succeeded, and 
   t.match((await cluster.client.get(jobs, 'ns', 'sum')).status, {
     succeeded: 2,
     active: 1,
-    uncountedTerminatedPods: {},
+    uncountedTerminatedPods: Empty,
   });
   t.equal(await endPods(cluster, () => 'Succeeded'), 1);
   t.same(await endOf(cluster), ['SuccessCriteriaMet CompletionsReached', 'Complete CompletionsReached']);

@@ -12,6 +12,7 @@ import {
 import { cgroupParent, podCgroupPath } from '../../../src/kubelet/sandbox/pod-cgroup-name.ts';
 import { containerSecurity, namespaces, sandboxSecurity } from '../../../src/kubelet/container/security-context.ts';
 import { containerOf, podOf } from '../runtime-state.ts';
+import { Empty } from '../../empty.ts';
 
 const GIB = 1 << 30;
 const image = (rest: Partial<RuntimeImage>): RuntimeImage => ({
@@ -95,7 +96,7 @@ void t.test('containerSecurity() of privileges', (t) => {
     containerSecurity(podOf({}), containerOf('a', { securityContext }), image({}));
   t.match(of({ privileged: true }), {
     privileged: true,
-    maskedPaths: [],
+    maskedPaths: Empty,
     seccomp: { profileType: PROFILE.unconfined },
   });
   t.equal(of({ allowPrivilegeEscalation: false }).noNewPrivs, true);

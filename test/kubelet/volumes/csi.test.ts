@@ -17,6 +17,7 @@ import { attachmentName, uniqueVolumesInUse } from '../../../src/kubelet/volumes
 import { type FakeCsiDriver, startCsiDriver } from '../../fake/csi-driver.ts';
 import { claimOf, volumeOf } from '../../fake/storage-objects.ts';
 import { openVolumeWorld, podWith, type VolumeWorld } from './volume-world.ts';
+import { Empty } from '../../empty.ts';
 
 const { signal } = new AbortController();
 const skip = process.getuid?.() === 0 ? {} : { skip: 'needs root for mounts' };
@@ -193,7 +194,7 @@ void t.test('a disk that has grown is taken up while its pod runs, and the claim
     after = await client.get(persistentVolumeClaims, 'default', 'data');
   }
   t.equal(driver.calls.at(-1), `expand vol-1 ${2 * 2 ** 30}`);
-  t.match(after.status, { conditions: [], phase: 'Bound' });
+  t.match(after.status, { conditions: Empty, phase: 'Bound' });
   t.notOk(after.status?.allocatedResourceStatuses?.['storage']);
   await volumes.teardownPod('a', signal);
 });

@@ -4,6 +4,7 @@ import { Answerer } from '../../../src/network/dns/answerer.ts';
 import { ClusterZone } from '../../../src/network/dns/cluster-zone.ts';
 import { Upstream } from '../../../src/network/dns/upstream.ts';
 import { createFakeClock } from '../../fake/clock.ts';
+import { Empty } from '../../empty.ts';
 
 const NAME = 'hello.default.svc.cluster.local';
 const { signal } = new AbortController();
@@ -31,5 +32,5 @@ async function askAtStart(isFilled: boolean): Promise<dns.DecodedPacket> {
 // Most resolver libraries pass a failure on at once, but would have waited for 5 s.
 void t.test('Answerer.answer() waits for the zone after a start, and then says what is true', async (t) => {
   t.match((await askAtStart(true)).answers, [{ data: '10.96.0.20' }]);
-  t.match(await askAtStart(false), { rcode: 'SERVFAIL', answers: [] }, 'the API is away');
+  t.match(await askAtStart(false), { rcode: 'SERVFAIL', answers: Empty }, 'the API is away');
 });

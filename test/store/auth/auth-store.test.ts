@@ -6,6 +6,7 @@ import { TokenTable } from '../../../src/store/auth/token-table.ts';
 import { encodeCheckpoint, restoreCheckpoint } from '../../../src/store/checkpoint.ts';
 import { PERMISSION } from '../../../src/store/etcd-api/auth.ts';
 import { StateMachine } from '../../../src/store/state-machine.ts';
+import { Empty } from '../../empty.ts';
 
 const PLAIN = { prevKv: false, ignoreValue: false, ignoreLease: false };
 
@@ -74,7 +75,7 @@ void t.test('a change is judged when it is applied, by the rights of then', asyn
   t.match(put('a', caller).error, { reason: 'PermissionDenied' });
   t.match(put('b').error, { reason: 'UserEmpty' });
   state.apply({ leaseGrant: { id: 7n, ttl: 5 } });
-  t.match(state.apply({ leaseRevoke: { id: 7n }, caller: MEMBER }), {}, 'its time is over');
+  t.match(state.apply({ leaseRevoke: { id: 7n }, caller: MEMBER }), Empty, 'its time is over');
   state.auth.change({ userRevokeRole: { name: 'ann', role: 'high' } });
   t.match(put('b', caller).error, { reason: 'AuthOldRevision' });
 });

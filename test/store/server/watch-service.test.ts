@@ -5,6 +5,7 @@ import { isEtcdReason } from '../../../src/store/etcd-api/etcd-error.ts';
 import { WATCH } from '../../../src/store/etcd-api/watch.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../../src/store/etcd-api/watch.ts';
 import { startFakeEtcd } from '../../fake/etcd.ts';
+import { Empty } from '../../empty.ts';
 
 const b = (text: string): Buffer => Buffer.from(text);
 const NO_BYTES = Buffer.alloc(0);
@@ -123,7 +124,7 @@ void t.test(
     await client.put({ key: b('other') });
     let answer = await next();
     while (answer.header.revision < 2) answer = await next();
-    t.match(answer, { events: [], watchId: 0, header: { revision: 2 } });
+    t.match(answer, { events: Empty, watchId: 0, header: { revision: 2 } });
   },
 );
 
