@@ -1,4 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
+import { printableError } from './cli/print.ts';
 import { restartWithSettings } from './cli/twin/own-settings.ts';
 import { PARTS } from './board/parts.ts';
 
@@ -33,6 +34,6 @@ function leaveOutCompilers(): void {
 }
 
 main().catch((error: unknown) => {
-  process.stderr.write(`bramble: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`bramble: ${printableError(error)}\n`);
   process.exitCode = 1;
 });

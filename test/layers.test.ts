@@ -73,12 +73,14 @@ const PURE = [
   'proxy/{base-table,endpoint-choice,ruleset}.ts',
   'provisioner/choose-disk.ts',
   'health/health-rules.ts',
+  'shelf/status/*.ts',
   'network/{cni-config,masquerade-table,pod-routes}.ts',
   'network/load-balancer/{address-table,holder-plan}.ts',
   'ingress/{haproxy-config,route-options,route-plan}.ts',
   'network/dns/{cluster-zone,packet,reverse-name,service-record,wire}.ts',
 ];
 const PURE_EXCEPT = [
+  'src/shelf/status/read-shelf.ts',
   'src/api/schema/generate.ts',
   'src/api/schema/load.ts',
   'src/api/protobuf/generate.ts',

@@ -1,21 +1,18 @@
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import { rfc3339 } from '../api/time.ts';
 import { initCluster, isFounding, readControlKeys } from '../bootstrap/authorities.ts';
 import { loadBoardConfig } from '../bootstrap/board-config.ts';
-import { type BoardFiles, boardFiles, keyPair } from '../bootstrap/board-files.ts';
+import { type BoardFiles, boardFiles } from '../bootstrap/board-files.ts';
 import { CONTROL_GROUP, ensureTokens, tokenSecret, WORKER_GROUP } from '../bootstrap/publish.ts';
 import { createToken, formatToken } from '../bootstrap/token.ts';
-import { configFromFiles } from '../client/credentials.ts';
-import { createHttpApiClient, type HttpApiClient } from '../client/http-api-client.ts';
+import type { HttpApiClient } from '../client/http-api-client.ts';
 import { secrets } from '../client/resources.ts';
-import { silentLog } from '../process/log.ts';
 import { findOwnAddress } from '../host/own-address.ts';
 import { publicKeyHash } from '../pki/pki.ts';
 import { API_PORT, LOCAL_API } from '../board/board.ts';
 import { adminKubeconfig } from '../bootstrap/kubeconfig.ts';
 import { PARTS } from '../board/parts.ts';
-import { userAgent } from '../api/version.ts';
+import { administratorConfig, withConfig } from './with-client.ts';
 
 /** Adds what runs on a board: its parts, and what an administrator types there. */
 export function registerBoardCommands(program: Command): void {
@@ -61,24 +58,12 @@ async function apiUrl(files: BoardFiles): Promise<string> {
   return address === undefined ? LOCAL_API : `https://${address}:${API_PORT}`;
 }
 
-/** Runs with a client that may do everything, on a control board. */
+/** Runs with this control board's own keys, for commands that also use its files. All others take `withCluster`. */
 export async function asAdministrator(
   files: BoardFiles,
   run: (client: HttpApiClient) => Promise<unknown>,
 ): Promise<void> {
-  const pair = keyPair(files, 'admin');
-  const config = configFromFiles({
-    servers: [LOCAL_API],
-    caFile: join(files.pki, 'ca.crt'),
-    certFile: pair.cert,
-    keyFile: pair.key,
-  });
-  const client = createHttpApiClient({ config, userAgent: userAgent('token'), log: silentLog });
-  try {
-    await run(client);
-  } finally {
-    client.close();
-  }
+  await withConfig(administratorConfig(files), 'token', run);
 }
 
 async function makeToken({ role, hours }: { role: string; hours: string }): Promise<string> {

@@ -1,16 +1,14 @@
 import type { Command } from 'commander';
-import { boardFiles } from '../bootstrap/board-files.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { asAdministrator } from './board-commands.ts';
 import { copyClaim, listClaimCopies } from '../shelf/claims/claim-copies.ts';
 import { listDeleted, restoreClaim } from '../shelf/claims/deleted-claims.ts';
 import { freeClaim } from '../shelf/claims/free-claim.ts';
+import { print } from './print.ts';
 import { table } from './table.ts';
-import { withClient } from './with-client.ts';
+import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.ts';
 
-interface Flags {
+interface Flags extends ClusterFlags {
   readonly namespace: string;
-  readonly kubeconfig?: string;
   readonly fromCopy?: boolean;
   readonly to?: string;
 }
@@ -21,14 +19,12 @@ type Act = (client: ApiClient, name: string, flags: Flags) => Promise<string>;
 export function registerClaimCommands(program: Command): void {
   const claim = program.command('claim').description('the data of claims: copies, what is lost, what was deleted');
   const add = (usage: string, description: string, act: Act): Command =>
-    claim
-      .command(usage)
+    withClusterFlags(claim.command(usage))
       .description(description)
-      .option('--kubeconfig <file>', 'how to reach the cluster (default: $KUBECONFIG, on a control board its own)')
       .option('-n, --namespace <namespace>', 'the namespace of the claim', 'default')
       .action(async (...given: [string, Flags, Command] | [Flags, Command]) => {
         const [name, flags] = typeof given[0] === 'string' ? [given[0], given[1] as Flags] : ['', given[0]];
-        await run(flags, async (client) => act(client, name, flags));
+        print(await withCluster(flags, 'claim', async (client) => act(client, name, flags)));
       });
   add('free <claim>', 'give up a volume whose board is gone: the claim begins anew with an empty one', freeClaim)
     .option('--from-copy', 'begin with the last copy instead')
@@ -41,12 +37,4 @@ export function registerClaimCommands(program: Command): void {
   add('copies <claim>', 'list the copies that there are', async (client, name, flags) =>
     table(['COPY', 'TIME'], await listClaimCopies(client, name, flags)),
   );
-}
-
-async function run(flags: Flags, act: (client: ApiClient) => Promise<string>): Promise<void> {
-  const kubeconfig = flags.kubeconfig ?? process.env['KUBECONFIG'];
-  const print = async (client: ApiClient): Promise<void> => {
-    process.stdout.write(`${await act(client)}\n`);
-  };
-  await (kubeconfig === undefined ? asAdministrator(boardFiles(), print) : withClient(kubeconfig, 'claim', print));
 }

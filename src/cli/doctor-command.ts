@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { print } from './print.ts';
 import { conditionOf } from '../api/condition.ts';
 import { errorText } from '../api/error-text.ts';
 import { boardFiles } from '../bootstrap/board-files.ts';
@@ -45,7 +46,7 @@ export function registerDoctorCommand(program: Command): void {
       const checks = [...boardChecks(patient), { name: 'the cluster knows this board', find: cluster }];
       const diagnoses = await examine(checks, flags.fix === true);
       const text = flags.json === true ? JSON.stringify(diagnoses, null, 2) : diagnoses.map(line).join('\n');
-      process.stdout.write(`${text}\n`);
+      print(text);
       if (diagnoses.some(({ state }) => state === 'wrong')) process.exitCode = 1;
     });
 }

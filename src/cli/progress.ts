@@ -1,4 +1,5 @@
 import type { Progress } from '../shelf/progress.ts';
+import { printable } from './print.ts';
 
 const TITLE_WIDTH = 30;
 /** How often a terminal shows that time passes, also while there is nothing to note. */
@@ -25,7 +26,7 @@ export function createProgress(output: NodeJS.WriteStream): Progress {
       const tick = isLive ? setInterval(rewrite, TICK_MS) : undefined;
       try {
         return await action((text) => {
-          last = text;
+          last = printable(text);
           rewrite();
         });
       } finally {

@@ -1,97 +1,59 @@
 import { X509Certificate } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { isReason, StatusError } from '../api/status.ts';
-import { boardFiles } from '../bootstrap/board-files.ts';
-import type { ApiClient } from '../client/api-client.ts';
-import { loadKubeconfig } from '../client/kubeconfig.ts';
-import { coreEvents, leases, nodes, pods, services } from '../client/resources.ts';
-import { asAdministrator } from './board-commands.ts';
-import { table } from './table.ts';
-import { withClient } from './with-client.ts';
-import { type Metrics, parseMetrics } from '../shelf/status/metric-text.ts';
-import { type BoardStatus, type Shelf, type ShelfStatus, shelfStatus } from '../shelf/status/shelf-status.ts';
+import { StatusError } from '../api/status.ts';
+import type { ClientConfig } from '../client/credentials.ts';
+import { readShelf } from '../shelf/status/read-shelf.ts';
+import { shelfStatus } from '../shelf/status/shelf-status.ts';
+import { print, printableError } from './print.ts';
+import { statusText } from './status-text.ts';
+import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.ts';
 
-/** A board that does not answer by then is shown without what it would say. */
-const BOARD_MS = 5000;
+interface Flags extends ClusterFlags {
+  readonly json?: true;
+  readonly watch?: true;
+}
+
+const WATCH_EVERY_MS = 2000;
+const CLEAR_SCREEN = '\u001b[H\u001b[2J';
 
 /** Adds `bramble status`. */
 export function registerStatusCommand(program: Command): void {
-  program
-    .command('status')
+  withClusterFlags(program.command('status'))
     .description('the shelf at a glance: boards, who holds which address, what is wrong and what to do')
-    .option('--kubeconfig <file>', 'how to reach the cluster (default: $KUBECONFIG, on a control board its own)')
     .option('--json', 'print it for programs')
-    .action(async ({ kubeconfig = process.env['KUBECONFIG'], json }: { kubeconfig?: string; json?: true }) => {
-      const endsMs = kubeconfig === undefined ? undefined : await kubeconfigEnd(kubeconfig);
-      const act = async (client: ApiClient): Promise<void> => {
-        const status = shelfStatus(await readShelf(client, endsMs));
-        process.stdout.write(`${json === true ? JSON.stringify(status, null, 2) : statusText(status)}\n`);
-      };
-      await (kubeconfig === undefined ? asAdministrator(boardFiles(), act) : withClient(kubeconfig, 'status', act));
-    });
+    .option('-w, --watch', 'print it again whenever it changes, until Ctrl-C')
+    .action(async (flags: Flags) =>
+      withCluster(flags, 'status', async (client, config) => {
+        const look = async (): Promise<string> => {
+          const status = shelfStatus(await readShelf(client, await kubeconfigEnd(config)));
+          return flags.json ? JSON.stringify(status, null, 2) : statusText(status);
+        };
+        return flags.watch ? watch(look, flags) : print(await look());
+      }),
+    );
 }
 
 /** When the client certificate ends; undefined with a token. */
-async function kubeconfigEnd(path: string): Promise<number | undefined> {
-  const { cert } = await (await loadKubeconfig(path)).load();
+async function kubeconfigEnd(config: ClientConfig): Promise<number | undefined> {
+  const { cert } = await config.load();
   return cert === undefined ? undefined : new X509Certificate(cert).validToDate.getTime();
 }
 
-async function readShelf(client: ApiClient, kubeconfigEndsMs: number | undefined): Promise<Shelf> {
-  const [allNodes, allPods, allServices, events, apiLease] = await Promise.all([
-    client.list(nodes),
-    client.list(pods),
-    client.list(services),
-    client.list(coreEvents, { fieldSelector: 'reason=AddressAnnounced' }),
-    client.get(leases, 'kube-system', 'bramble-api-address').catch((error: unknown) => {
-      if (isReason(error, 'NotFound')) return undefined;
-      throw error;
-    }),
-  ]);
-  const metrics = new Map<string, Metrics>();
-  await Promise.all(
-    allNodes.items.map(async ({ metadata }) => {
-      const name = metadata?.name ?? '';
-      const text = await boardMetrics(client, name);
-      if (text !== undefined) metrics.set(name, parseMetrics(text));
-    }),
-  );
-  return {
-    nodes: allNodes.items,
-    pods: allPods.items,
-    services: allServices.items,
-    events: events.items,
-    apiLease,
-    metrics,
-    kubeconfigEndsMs,
-    nowMs: Date.now(),
-  };
-}
-
-/** Undefined when the board does not answer, or the reader may not ask it. */
-async function boardMetrics(client: ApiClient, name: string): Promise<string | undefined> {
-  try {
-    const path = `/api/v1/nodes/${name}/proxy/metrics`;
-    return String(await client.request('GET', path, undefined, AbortSignal.timeout(BOARD_MS)));
-  } catch (error) {
-    if (error instanceof StatusError || (error instanceof Error && error.name === 'TimeoutError')) return undefined;
-    throw error;
+/** Prints each new answer of `look`. An API that is away is reported and waited for; any other error ends the command. */
+async function watch(look: () => Promise<string>, { json }: Flags): Promise<never> {
+  for (let shown = ''; ; await sleep(WATCH_EVERY_MS)) {
+    try {
+      const text = await look();
+      if (text === shown) continue;
+      if (!json)
+        process.stdout.write(`${process.stdout.isTTY ? CLEAR_SCREEN : '\n'}${new Date().toLocaleString()}\n\n`);
+      print(text);
+      shown = text;
+    } catch (error) {
+      if (!(error instanceof StatusError) || (error.code < 500 && error.code !== 429)) throw error;
+      if (shown !== 'away') process.stderr.write(`\nThe API is away, still trying: ${printableError(error)}\n`);
+      shown = 'away';
+    }
   }
-}
-
-function statusText({ boards, addresses, problems }: ShelfStatus): string {
-  const headings = ['BOARD', 'ROLE', 'ADDRESS', 'STATE', 'PODS', 'HEAT', 'WRITES/DAY', 'STORE', 'VERSION'];
-  const parts = [table(headings, boards.map(boardRow))];
-  const rows = addresses.map(({ address, use, board }) => [address, use, board ?? '-']);
-  if (rows.length > 0) parts.push(table(['SHARED ADDRESS', 'USE', 'HELD BY'], rows));
-  const lines = problems.map(({ about, text, next }) => `- ${about}: ${text}${next === '' ? '' : `\n    ${next}`}`);
-  parts.push(lines.length === 0 ? 'All is well.' : `What is wrong, and what to do:\n${lines.join('\n')}`);
-  return parts.join('\n\n');
-}
-
-function boardRow(board: BoardStatus): string[] {
-  const { name, role, address, isReady, pods: count, temperatureCelsius, writtenBytesPerDay, store, version } = board;
-  const heat = temperatureCelsius === null ? '-' : `${Math.round(temperatureCelsius)} °C`;
-  const writes = writtenBytesPerDay === null ? '-' : `${(writtenBytesPerDay / 1e9).toFixed(1)} GB`;
-  return [name, role, address, isReady ? 'ready' : 'NOT READY', String(count), heat, writes, store ?? '-', version];
 }

@@ -1,23 +1,9 @@
 import { conditionOf } from '../../api/condition.ts';
-import type { CoreEvent, Lease, Node, NodeCondition, Pod, Service } from '../../api/objects.ts';
+import type { Node, NodeCondition } from '../../api/objects.ts';
 import { type Advice, adviceOf } from '../../health/health-rules.ts';
 import { type Metrics, valueOf } from './metric-text.ts';
 import { podProblems } from './pod-problems.ts';
-
-/** The cluster as it was read for one look. */
-export interface Shelf {
-  readonly nodes: readonly Node[];
-  readonly pods: readonly Pod[];
-  readonly services: readonly Service[];
-  readonly events: readonly CoreEvent[];
-  /** The board that answers for the floating address of the API; undefined without one. */
-  readonly apiLease: Lease | undefined;
-  /** What each board that answers says of itself. */
-  readonly metrics: ReadonlyMap<string, Metrics>;
-  /** When the certificate in the reader's kubeconfig ends. */
-  readonly kubeconfigEndsMs: number | undefined;
-  readonly nowMs: number;
-}
+import type { Shelf } from './shelf.ts';
 
 export interface BoardStatus {
   readonly name: string;
@@ -102,7 +88,8 @@ function storeRole(metrics: Metrics | undefined): BoardStatus['store'] {
   return valueOf(metrics, 'etcd_server_is_leader') === 1 ? 'leader' : 'follower';
 }
 
-function addresses({ apiLease, services, events }: Shelf): readonly AddressStatus[] {
+function addresses({ leases, services, events }: Shelf): readonly AddressStatus[] {
+  const apiLease = leases.find(({ metadata }) => metadata?.name === 'bramble-api-address');
   const holder = apiLease?.spec?.holderIdentity?.split('_')[0];
   const api = holder === undefined ? [] : [{ address: 'floating', use: 'Kubernetes API', board: holder }];
   return [

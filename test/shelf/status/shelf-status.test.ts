@@ -1,7 +1,8 @@
 import t from 'tap';
 import type { Node, NodeCondition, Pod } from '../../../src/api/objects.ts';
 import { parseMetrics } from '../../../src/shelf/status/metric-text.ts';
-import { type Shelf, shelfStatus } from '../../../src/shelf/status/shelf-status.ts';
+import { emptyShelf, type Shelf } from '../../../src/shelf/status/shelf.ts';
+import { shelfStatus } from '../../../src/shelf/status/shelf-status.ts';
 
 const NOW_MS = Date.parse('2026-05-01T12:00:00Z');
 const AN_HOUR_AGO = '2026-05-01T11:00:00Z';
@@ -36,16 +37,7 @@ function pod(name: string, owner: string, reason: string): Pod {
   };
 }
 
-const EMPTY: Shelf = {
-  nodes: [],
-  pods: [],
-  services: [],
-  events: [],
-  apiLease: undefined,
-  metrics: new Map(),
-  kubeconfigEndsMs: undefined,
-  nowMs: NOW_MS,
-};
+const EMPTY = emptyShelf(NOW_MS);
 
 function problems(shelf: Partial<Shelf>): string[] {
   return shelfStatus({ ...EMPTY, ...shelf }).problems.map(({ about, text }) => `${about}: ${text}`);
