@@ -36,11 +36,21 @@ const outcomes = await tryApps(home, wanted, programs, options, ({ app, result, 
   const seconds = `${Math.round(tookMs / 1000)} s`;
   process.stdout.write(`${result.padEnd(4)} ${app.padEnd(26)} ${seconds.padStart(6)}  ${why}\n`);
 });
-const count = (result: Outcome['result']): number => outcomes.filter((outcome) => outcome.result === result).length;
-process.stdout.write(
-  `${count('well')} of ${outcomes.length} do their job, ${count('not')} do not, ${count('skip')} cannot run here\n`,
-);
-process.exitCode = count('not') === 0 ? 0 : 1;
+for (const [kind, isReal] of [
+  ['with their own program', true],
+  ['played by a stand-in', false],
+] as const) {
+  const these = outcomes.filter(({ app }) => runsOwnProgram(app) === isReal);
+  const count = (result: Outcome['result']): number => these.filter((outcome) => outcome.result === result).length;
+  process.stdout.write(
+    `${kind}: ${count('well')} of ${these.length} do their job, ${count('not')} do not, ${count('skip')} cannot run here\n`,
+  );
+}
+process.exitCode = outcomes.some(({ result }) => result === 'not') ? 1 : 0;
+
+function runsOwnProgram(name: string): boolean {
+  return APPS.some((app) => app.name === name && app.programs !== undefined);
+}
 
 async function buildPrograms(): Promise<void> {
   const { code } = await execAny(['go', 'version']);
