@@ -1,24 +1,13 @@
 import { conditionOf } from '../../api/condition.ts';
+import { copyTimeOf } from '../../api/copy-reports.ts';
 import { homeOf } from '../../api/local-volume-plan.ts';
 import type { Node, PersistentVolume } from '../../api/objects.ts';
-import { annotationOf } from '../../api/persistent-volume.ts';
-import { copiesOf, NODE_COPIED } from '../../api/volume-copies.ts';
+import { copiesOf } from '../../api/volume-copies.ts';
 
 /** A pod's claim with its volume. */
 interface Claimed {
   readonly claim: string;
   readonly volume: PersistentVolume;
-}
-
-/** When the node last copied this; undefined when it never did. */
-function copyTime(node: Node, copies: string): string | undefined {
-  try {
-    const times: unknown = JSON.parse(annotationOf(node, NODE_COPIED) ?? '{}');
-    const time = (times as Readonly<Record<string, unknown>> | null)?.[copies];
-    return typeof time === 'string' ? time : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Where the data is that a pod waits for, in words for its Event; undefined when every board with some is there. */
@@ -37,7 +26,7 @@ export function whereabouts(
       node === undefined
         ? 'which the cluster does not have any more'
         : `silent since ${ready?.lastTransitionTime ?? 'it was made'}`;
-    const copied = node === undefined ? undefined : copyTime(node, copiesOf(namespace, claim));
+    const copied = copyTimeOf(node, copiesOf(namespace, claim));
     const instead =
       copied === undefined
         ? `to begin with an empty volume instead: bramble claim free ${claim}`
