@@ -1,19 +1,23 @@
 import {
   boolYaml11Tag,
+  constructFromEvents,
   defineScalarTag,
   dump,
+  type Event,
+  EVENT_ID,
   floatCoreTag,
-  load,
-  loadAll,
   mapTag,
   mergeTag,
   NOT_RESOLVED,
   nullCoreTag,
+  parseEvents,
   Schema,
   seqTag,
   strTag,
 } from 'js-yaml';
 import { errorText } from './error-text.ts';
+import { OBJECT_LIMITS } from './json-limits.ts';
+import { checkAliases, YAML_NODES_MAX, type YamlEvent } from './yaml-limits.ts';
 
 /**
  * YAML as Kubernetes reads it (sigs.k8s.io/yaml): 1.1 booleans (`yes`, `off`), `0644` and `0o644` are octal, no base 60,
@@ -37,13 +41,12 @@ const intTag = defineScalarTag<number>('tag:yaml.org,2002:int', {
 
 const SCHEMA = new Schema([strTag, seqTag, mapTag, nullCoreTag, boolYaml11Tag, intTag, floatCoreTag, mergeTag]);
 
-/** Schemas of resources nest deeper than js-yaml's 100; much deeper would be the stack's end. */
-const DEPTH_MAX = 1000;
-const OPTIONS = { schema: SCHEMA, maxDepth: DEPTH_MAX };
+/** Deeper collections are written in brackets: indentation would multiply the length of a deep document. */
+const BLOCK_DEPTH_MAX = 64;
 
 /** The one document of a text. @throws Error that names line and column, or that says that aliases are overdone */
 export function parseYaml(text: string): unknown {
-  return withoutBomb(withoutText(() => load(text, OPTIONS)));
+  return theOne(construct(text, eventsOf(text), false));
 }
 
 /**
@@ -51,27 +54,26 @@ export function parseYaml(text: string): unknown {
  * Go's YAML names it (`line 3: key "a" already set in map`). @throws Error that names line and column
  */
 export function parseYamlLenient(text: string): { value: unknown; duplicates: string[] } {
+  const events = eventsOf(text);
   try {
-    return { value: parseYaml(text), duplicates: [] };
+    return { value: theOne(construct(text, events, false)), duplicates: [] };
   } catch (error) {
     const line = error instanceof Error ? /^duplicated mapping key \((\d+):/.exec(error.message)?.[1] : undefined;
     if (line === undefined) throw error;
-    const key = /^[\s-]*"?([^:"]+)/.exec(text.split('\n')[Number(line) - 1] ?? '')?.[1] ?? '';
+    const key = /^[\s-]*"?([^:"]{0,256})/.exec(text.split('\n', Number(line)).at(-1) ?? '')?.[1] ?? '';
     const duplicates = [`line ${line}: key ${JSON.stringify(key.trim())} already set in map`];
-    return { value: withoutBomb(withoutText(() => load(text, { ...OPTIONS, json: true }))), duplicates };
+    return { value: theOne(construct(text, events, true)), duplicates };
   }
 }
 
 /** Every document of a text, empty ones left out. @throws Error that names line and column */
 export function parseYamlDocuments(text: string): unknown[] {
-  return withoutText(() => loadAll(text, OPTIONS))
-    .map(withoutBomb)
-    .filter((one) => one !== null && one !== undefined);
+  return construct(text, eventsOf(text, Infinity), false).filter((one) => one !== null && one !== undefined);
 }
 
 /** A document that any YAML reader gives back as it was. */
 export function formatYaml(value: unknown): string {
-  return dump(value, { noRefs: true, lineWidth: -1, quoteStyle: 'double' });
+  return dump(value, { noRefs: true, lineWidth: -1, quoteStyle: 'double', flowLevel: BLOCK_DEPTH_MAX });
 }
 
 /** The same value with its keys in order, as Go's YAML has them. */
@@ -92,47 +94,37 @@ function withoutText<T>(read: () => T): T {
   }
 }
 
-/** Go's YAML lets aliases be nearly all of a small document, and a tenth of what it makes of a big one (decode.go). */
-const ALIASED_MIN = 100;
-const NODES_MIN = 1000;
-const NODES_SMALL = 400_000;
-const NODES_BIG = 4_000_000;
-const RATIO_SMALL = 0.99;
-const RATIO_BIG = 0.1;
-
-/**
- * The value, unless its aliases written out would be a multiple of the text ("billion laughs"), or one of them holds
- * itself. Aliases share one object: each is counted once, however often it stands there. @throws Error
- */
-function withoutBomb(value: unknown): unknown {
-  const sizes = new Map<object, number>();
-  const open = new Set<object>();
-  let distinct = 0;
-  const sizeOf = (node: unknown): number => {
-    if (typeof node !== 'object' || node === null) {
-      distinct += 1;
-      return 1;
-    }
-    const known = sizes.get(node);
-    if (known !== undefined) return known;
-    if (open.has(node)) throw new Error('anchor value contains itself');
-    open.add(node);
-    distinct += 1;
-    let size = 1;
-    for (const child of Object.values(node)) size += sizeOf(child);
-    open.delete(node);
-    sizes.set(node, size);
-    return size;
-  };
-  const nodes = sizeOf(value);
-  const aliased = nodes - distinct;
-  const isBomb = aliased > ALIASED_MIN && nodes > NODES_MIN && aliased / nodes > aliasRatioMax(nodes);
-  if (isBomb) throw new Error('document contains excessive aliasing');
-  return value;
+/** @throws Error when the text is no YAML or beyond the limits */
+function eventsOf(text: string, nodesMax = YAML_NODES_MAX): Event[] {
+  let nodes = 0;
+  // js-yaml has no limit for nodes, but it compares the depth with this limit at each node: so we count there.
+  const maxDepth = {
+    valueOf(): number {
+      nodes += 1;
+      if (nodes > nodesMax) throw new Error(`the document holds more than ${nodesMax} nodes`);
+      return OBJECT_LIMITS.depthMax;
+    },
+    toString: () => String(OBJECT_LIMITS.depthMax),
+  } as unknown as number;
+  const events = withoutText(() => parseEvents(text, { maxDepth }));
+  if (events.some(({ type }) => type === EVENT_ID.ALIAS)) checkAliases(events.values().map((one) => plain(one, text)));
+  return events;
 }
 
-function aliasRatioMax(nodes: number): number {
-  if (nodes <= NODES_SMALL) return RATIO_SMALL;
-  if (nodes >= NODES_BIG) return RATIO_BIG;
-  return RATIO_SMALL - (RATIO_SMALL - RATIO_BIG) * ((nodes - NODES_SMALL) / (NODES_BIG - NODES_SMALL));
+function plain(event: Event, text: string): YamlEvent {
+  if (event.type === EVENT_ID.POP) return { type: 'close', anchor: '', length: 0 };
+  if (event.type === EVENT_ID.DOCUMENT) return { type: 'open', anchor: '', length: 0 };
+  const anchor = text.slice(event.anchorStart, event.anchorEnd);
+  if (event.type === EVENT_ID.SCALAR) return { type: 'scalar', anchor, length: event.valueEnd - event.valueStart };
+  return { type: event.type === EVENT_ID.ALIAS ? 'alias' : 'open', anchor, length: 0 };
+}
+
+function construct(source: string, events: Event[], allowsDuplicates: boolean): unknown[] {
+  return withoutText(() => constructFromEvents(events, { source, schema: SCHEMA, json: allowsDuplicates }));
+}
+
+function theOne(documents: readonly unknown[]): unknown {
+  if (documents.length === 0) throw new Error('expected a document, but the input is empty');
+  if (documents.length > 1) throw new Error('expected a single document in the stream, but found more');
+  return documents[0];
 }

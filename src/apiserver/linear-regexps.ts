@@ -1,8 +1,8 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * Users bring patterns (schemas, rules) and values for them. Matching one that backtracks without end would stop the
- * whole server; from now on V8 takes such a match over into its engine that needs linear time.
+ * Our own patterns (names, formats) run on users' texts. Should one of them backtrack without end, V8 from now on hands the
+ * match to its linear engine. Users' patterns never reach V8: see api/regex.ts.
  */
 export function linearRegExps(): void {
   setFlagsFromString('--enable-experimental-regexp-engine-on-excessive-backtracks');

@@ -3,6 +3,8 @@ import type { Log } from '../process/log.ts';
 import { StatusError } from '../api/status.ts';
 import type { Exchange } from './exchange.ts';
 
+const ENGINE_LIMIT = /^(?:Maximum call stack size exceeded|Invalid string length)$/;
+
 /** Answers with a failure: a Status as it is, anything else as an internal error, which is logged here. */
 export async function sendError(exchange: Exchange, error: unknown, log: Log): Promise<void> {
   const status = statusOf(error, exchange, log);
@@ -25,6 +27,9 @@ function statusOf(error: unknown, exchange: Exchange, log: Log): StatusError {
   }
   log.error('a request failed', { method, path, error });
   const why = errorText(error);
+  // JSON inside a string, such as an annotation, is not seen by the limits of a body.
+  if (error instanceof RangeError && ENGINE_LIMIT.test(why))
+    return new StatusError('RequestEntityTooLarge', 'Request entity too large: it nests too deep or grows too long');
   return new StatusError('InternalError', `Internal error occurred: ${why}`, {
     details: { causes: [{ reason: '', message: why }] },
   });

@@ -67,3 +67,21 @@ void t.test('parseYaml() says what is wrong and where, and quotes nothing: the t
   t.notMatch(inspect(error), /hidden/);
   t.end();
 });
+
+void t.test('parseYaml() counts what aliases add in length and depth, as values, keys and merges', (t) => {
+  const long = 'x'.repeat(100_000);
+  const nested = (inner: string): string => `${'['.repeat(200)}${inner}${']'.repeat(200)}`;
+  for (const text of [
+    `a: &a ${long}\nb: [${'*a,'.repeat(50)}]`,
+    `a: &a ${long}\nb: [${'{*a : 1},'.repeat(50)}]`,
+    `a: &a {k: ${long}}\nb: [${'{<<: *a},'.repeat(50)}]`,
+    `a: &a ${nested('x')}\nb: ${nested('*a')}`,
+  ])
+    t.throws(() => parseYaml(text), { message: 'document contains excessive aliasing' });
+  t.end();
+});
+
+void t.test('parseYaml() stops reading at its limit of nodes', (t) => {
+  t.throws(() => parseYaml(`[${'{},'.repeat(1_000_000)}`), { message: 'the document holds more than 300000 nodes' });
+  t.end();
+});

@@ -1,5 +1,5 @@
 import { type FieldError, forbiddenField, invalid, required } from '../field-error.ts';
-import { goRegExp, PatternError } from '../go-regexp.ts';
+import { compileRegex, PatternError } from '../regex.ts';
 import type { JsonSchema } from './json-schema.ts';
 
 /**
@@ -132,7 +132,7 @@ function branches(schema: JsonSchema, path: string, excused: IntOrString = null)
 
 function patternErrors(pattern: string, path: string): FieldError[] {
   try {
-    if (pattern !== '') goRegExp(pattern);
+    if (pattern !== '') compileRegex(pattern);
     return [];
   } catch (error) {
     if (!(error instanceof PatternError)) throw error;

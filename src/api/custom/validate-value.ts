@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type FieldError, invalid, notSupported, required, tooLong, tooMany } from '../field-error.ts';
-import { goRegExp } from '../go-regexp.ts';
+import { compileRegex, PatternError } from '../regex.ts';
 import { type Before, fieldBefore, itemsBefore } from './before.ts';
 import { countCharacters, hasFormat, isKnownFormat } from './formats.ts';
 import { isFields, type Fields, type JsonSchema } from './json-schema.ts';
@@ -203,9 +203,13 @@ function text(value: string, { maxLength, minLength, pattern = '' }: JsonSchema,
   if (maxLength !== undefined && countCharacters(value) > maxLength) return failed(tooLong(path, maxLength));
   if (minLength !== undefined && countCharacters(value) < minLength)
     return failed(invalid(path, value, `${path} in body should be at least ${minLength} chars long`));
-  if (pattern !== '' && !goRegExp(pattern).test(value))
+  try {
+    if (pattern === '' || compileRegex(pattern).test(value)) return VALID;
     return failed(invalid(path, value, `${path} in body should match '${pattern}'`));
-  return VALID;
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error;
+    return failed(invalid(path, value, `${path} in body cannot be matched with its pattern: ${error.message}`));
+  }
 }
 
 function format(value: string, { format: name = '', type }: JsonSchema, path: string): Result {

@@ -1,4 +1,5 @@
 import { applyPatch, type Operation, Pointer } from 'rfc6902';
+import { beyondLimits } from '../json-limits.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { isFields, refuseUnsafeKeys, refuseUnsafePath } from './safe-keys.ts';
 
@@ -33,6 +34,9 @@ export function applyJsonPatch(object: unknown, patch: unknown): unknown {
         : `${operation.op} operation does not apply: doc is missing path: ${path}: missing value`,
     );
   }
+  // Operations that are each within the limits can add up to a document beyond them.
+  const beyond = beyondLimits(JSON.stringify(root.document ?? null));
+  if (beyond !== null) throw rejected(beyond);
   return root.document;
 }
 

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { tooDeep } from '../negotiation/depth.ts';
+import { beyondLimits, DEPTH_ONLY } from '../../api/json-limits.ts';
 import type { Backends } from './backend.ts';
 import type { RemoteVersion } from './api-services.ts';
 
@@ -101,7 +101,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
 
 /** Null unless the text is JSON: a server that answers something is there. */
 function parse(text: string): unknown {
-  if (tooDeep(text) !== null) return null;
+  if (beyondLimits(text, DEPTH_ONLY) !== null) return null;
   try {
     return JSON.parse(text) as unknown;
   } catch {

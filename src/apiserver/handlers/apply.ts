@@ -7,7 +7,7 @@ import { isFields, refuseUnsafeKeys } from '../../api/patch/safe-keys.ts';
 import { TypeMismatch } from '../../api/schema/conform.ts';
 import { badRequest, StatusError } from '../../api/status.ts';
 import { parseYamlLenient } from '../../api/yaml.ts';
-import { tooDeep } from '../negotiation/depth.ts';
+import { beyondLimits } from '../../api/json-limits.ts';
 import { managedOf, setEntries, writeScope } from '../registry/field-owners.ts';
 import type { Change } from '../registry/update-object.ts';
 import { expectedBody, fieldValidation, objectRequest, type Endpoint, type Expected } from './endpoint.ts';
@@ -15,9 +15,6 @@ import { checkFieldManager } from './field-manager.ts';
 import { applyForKubectl } from './last-applied.ts';
 import { changeAndAnswer } from './write.ts';
 import { isTrue } from '../../api/query-flag.ts';
-
-/** Deeper texts are left to YAML's reader, which has a limit of its own. */
-const USUAL_DEPTH_MAX = 100;
 
 /** PATCH with a configuration that somebody applies (server-side apply, KEP-555); what is missing is made. */
 export async function handleApply(endpoint: Endpoint): Promise<void> {
@@ -51,11 +48,11 @@ export function refuseForce(query: URLSearchParams): void {
 
 /** @throws StatusError BadRequest */
 function readConfig(text: string, { validation }: Expected, warn: (text: string) => void): UnknownObject {
-  const deep = tooDeep(text);
-  if (deep !== null) throw badRequest(`error decoding YAML: ${deep}`);
+  const isJson = text.startsWith('{"');
+  if (isJson) checkLimits(text);
   let read: ReturnType<typeof parseYamlLenient>;
   try {
-    read = asCompactJson(text) ?? parseYamlLenient(text);
+    read = (isJson ? asCompactJson(text) : undefined) ?? parseYamlLenient(text);
   } catch (error) {
     throw badRequest(`error decoding YAML: error converting YAML to JSON: yaml: ${errorText(error)}`);
   }
@@ -65,6 +62,7 @@ function readConfig(text: string, { validation }: Expected, warn: (text: string)
     throw badRequest(
       `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${Array.isArray(config) ? 'array' : typeof config} into Go value of type map[string]interface {}`,
     );
+  if (!isJson || text.includes('&')) checkLimits(JSON.stringify(config));
   refuseUnsafeKeys(config);
   if (duplicates.length > 0 && validation !== 'Ignore') {
     const problem = `error converting YAML to JSON: yaml: unmarshal errors:\n${duplicates.map((one) => `  ${one}`).join('\n')}`;
@@ -74,9 +72,13 @@ function readConfig(text: string, { validation }: Expected, warn: (text: string)
   return config;
 }
 
+function checkLimits(json: string): void {
+  const beyond = beyondLimits(json);
+  if (beyond !== null) throw badRequest(`error decoding YAML: ${beyond}`);
+}
+
 /** Programs send JSON, which is read ten times faster than YAML. A text that comes out again as it went in has no key twice. */
 function asCompactJson(text: string): ReturnType<typeof parseYamlLenient> | undefined {
-  if (!text.startsWith('{"') || tooDeep(text, USUAL_DEPTH_MAX) !== null) return undefined;
   try {
     const value: unknown = JSON.parse(text);
     return JSON.stringify(value) === text.trimEnd() ? { value, duplicates: [] } : undefined;

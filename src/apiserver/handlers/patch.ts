@@ -6,7 +6,7 @@ import { applyStrategicMerge } from '../../api/patch/strategic-merge.ts';
 import { jsonErrorText } from '../../api/json-error.ts';
 import { jsonWord, TypeMismatch } from '../../api/schema/conform.ts';
 import { badRequest, StatusError } from '../../api/status.ts';
-import { tooDeep } from '../negotiation/depth.ts';
+import { beyondLimits } from '../../api/json-limits.ts';
 import { handleApply, refuseForce } from './apply.ts';
 import { expectedBody, fieldValidation, objectRequest, type Endpoint, type Expected } from './endpoint.ts';
 import { changeAndAnswer } from './write.ts';
@@ -101,8 +101,8 @@ function invalidPatch(text: string, why: string): StatusError {
 
 function parse(text: string, type: PatchType): unknown {
   const prefix = type === 'strategic' ? '' : 'error decoding patch: ';
-  const deep = tooDeep(text);
-  if (deep !== null) throw badRequest(`${prefix}${deep}`);
+  const beyond = beyondLimits(text);
+  if (beyond !== null) throw badRequest(`${prefix}${beyond}`);
   let patch: unknown;
   try {
     patch = JSON.parse(text);

@@ -2,7 +2,7 @@ import { packageOf } from '../../api/kinds/definition-name.ts';
 import { decodeText } from '../../api/decode-text.ts';
 import { errorText } from '../../api/error-text.ts';
 import type { UnknownObject } from '../../api/objects.ts';
-import { tooDeep } from './depth.ts';
+import { beyondLimits } from '../../api/json-limits.ts';
 import { splitApiVersion } from '../../api/kinds/kind-table.ts';
 import { jsonErrorText } from '../../api/json-error.ts';
 import { jsonWord, TypeMismatch } from '../../api/schema/conform.ts';
@@ -139,8 +139,8 @@ function yamlErrors(problems: readonly string[]): string[] {
 function parseObject(text: string, expected: ExpectedBody, unrecognized: (why: string) => StatusError): UnknownObject {
   const noKind = "couldn't get version/kind; json parse error";
   let value: unknown;
-  const deep = tooDeep(text);
-  if (deep !== null) throw unrecognized(`${noKind}: ${deep}`);
+  const beyond = beyondLimits(text);
+  if (beyond !== null) throw unrecognized(`${noKind}: ${beyond}`);
   try {
     value = JSON.parse(text);
   } catch {

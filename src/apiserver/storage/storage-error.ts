@@ -39,6 +39,9 @@ function ofEtcd(error: EtcdError, during: 'read' | 'write'): StatusError {
 }
 
 function ofGrpc(error: GrpcError, during: 'read' | 'write'): StatusError {
+  // The store refuses a message beyond its limit unread: nothing was written.
+  if (during === 'write' && error.code === 'RESOURCE_EXHAUSTED' && error.message.includes('larger than max'))
+    return new StatusError('RequestEntityTooLarge', 'etcdserver: request is too large', { cause: error });
   if (error.code !== 'UNAVAILABLE' && error.code !== 'DEADLINE_EXCEEDED' && error.code !== 'RESOURCE_EXHAUSTED')
     return new StatusError('InternalError', `Internal error occurred: ${error.message}`, { cause: error });
   return during === 'read' || error.isUnsent ? unavailable(error) : timeout(error);

@@ -5,7 +5,7 @@ import { jsonErrorText } from '../../api/json-error.ts';
 import { StatusError, statusErrorFrom } from '../../api/status.ts';
 import { dialError } from '../../wire/dial-error.ts';
 import { HttpAgent, httpRequest, HttpsAgent, httpsRequest } from '../../wire/http.ts';
-import { tooDeep } from '../negotiation/depth.ts';
+import { beyondLimits, DEPTH_ONLY } from '../../api/json-limits.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { answerError } from './answer-error.ts';
 import { trustIn } from './ca-bundle.ts';
@@ -231,7 +231,7 @@ async function readAnswer(answer: IncomingMessage): Promise<string> {
 function objectOf(text: string): Record<string, unknown> {
   const value = parse(text);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>;
-  const why = value === undefined ? (tooDeep(text) ?? jsonErrorText(text)) : 'the answer is no object';
+  const why = value === undefined ? (beyondLimits(text, DEPTH_ONLY) ?? jsonErrorText(text)) : 'the answer is no object';
   throw new AnswerError(
     new StatusError('InternalError', `couldn't get version/kind; json parse error: ${why}`, { code: 500 }),
   );
@@ -239,7 +239,7 @@ function objectOf(text: string): Record<string, unknown> {
 
 /** Undefined unless the text is JSON. */
 function parse(text: string): unknown {
-  if (tooDeep(text) !== null) return undefined;
+  if (beyondLimits(text, DEPTH_ONLY) !== null) return undefined;
   try {
     return JSON.parse(text) as unknown;
   } catch {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { UnknownObject } from '../../../api/objects.ts';
 import { isKnownReason, StatusError } from '../../../api/status.ts';
-import { tooDeep } from '../../negotiation/depth.ts';
+import { beyondLimits } from '../../../api/json-limits.ts';
 import type { ServedKind } from '../../registry/served-kind.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 
@@ -78,8 +78,8 @@ export function verdictOf(review: Review, answer: Record<string, unknown>, isMut
 
 function decodePatch(patch: string): unknown {
   const text = Buffer.from(patch, 'base64').toString('utf8');
-  const deep = tooDeep(text);
-  if (deep !== null) throw new Error(`received undecodable patch in webhook response: ${deep}`);
+  const beyond = beyondLimits(text);
+  if (beyond !== null) throw new Error(`received undecodable patch in webhook response: ${beyond}`);
   try {
     return JSON.parse(text) as unknown;
   } catch (error) {
