@@ -62,7 +62,7 @@ export class RegexMachine {
     let [threads, next] = this.#threads;
     threads.length = 0;
     this.#round += 1;
-    for (let at = from; ; ) {
+    for (let at = from; ;) {
       if (found === undefined && (at === 0 || !this.#isAnchored)) this.#add(threads, this.#program.start, at, text, at);
       if (threads.length === 0 && (found !== undefined || this.#isAnchored)) return found;
       const rune = text.codePointAt(at) ?? NO_RUNE;

@@ -8,6 +8,9 @@ export class PatternError extends Error {
   override readonly name = 'PatternError';
 }
 
+/** The patterns of one synchronous run have used up their steps. */
+export class PatternBudgetError extends PatternError {}
+
 /** A user's regular expression, with Go's syntax and meaning. */
 export interface Regex {
   /** Whether it matches anywhere in the text. @throws PatternError over the budget */
@@ -54,7 +57,7 @@ export function compileRegex(pattern: string): Regex {
 function spend(steps: number): void {
   if (spent === 0) queueMicrotask(() => (spent = 0));
   spent += steps;
-  if (spent > STEPS_MAX) throw new PatternError('regular expressions exceed their cost budget');
+  if (spent > STEPS_MAX) throw new PatternBudgetError('regular expressions exceed their cost budget');
 }
 
 function programOf(pattern: string): Program {
@@ -70,7 +73,7 @@ function regexOf(machine: RegexMachine): Regex {
     test: (text) => machine.find(text, 0, true) !== undefined,
     matches(text, countMax = Infinity) {
       const found: string[] = [];
-      for (let at = 0, lastEnd = -1; found.length < countMax && at <= text.length; ) {
+      for (let at = 0, lastEnd = -1; found.length < countMax && at <= text.length;) {
         const span = machine.find(text, at, false);
         if (span === undefined) break;
         const { start, end } = span;
@@ -84,7 +87,10 @@ function regexOf(machine: RegexMachine): Regex {
   };
 }
 
-const TOKEN = /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]])*\]?|\{(\d+)(?:,(\d*))?\}|./gsu;
+const TOKEN =
+  /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]])*\]?|\{(\d+)(?:,(\d*))?\}|./gsu;
+/** The tables that any program has. */
+const SIZE_MIN = 20;
 /** Go's limit; the parser refuses a larger count before anything is repeated. */
 const REPEAT_MAX = 1000;
 
@@ -102,7 +108,7 @@ function sizeOf(pattern: string): number {
       last = size + 2;
       size = last + (outer.pop() ?? 0);
     } else if (least === undefined) {
-      last = token.startsWith('\\Q') ? token.length : 1;
+      last = token.startsWith('\\Q') ? token.length : /\\p/i.test(token) ? 8 : 1;
       size += last;
     } else {
       const count = Math.max(Number(least), Number(most ?? 0));
@@ -112,5 +118,5 @@ function sizeOf(pattern: string): number {
   // The parser copies a table for each Unicode class, and folds the case of a range beyond ASCII letter by letter.
   const classes = pattern.match(/\\p/gi)?.length ?? 0;
   const wide = /\(\?[a-zA-Z]*i/.test(pattern) ? (pattern.match(/-(?:\\x\{|[^\0-\xff])/g)?.length ?? 0) : 0;
-  return outer.reduce((sum, one) => sum + one, size) + pattern.length + 100 * classes + 5000 * wide;
+  return outer.reduce((sum, one) => sum + one, size) + SIZE_MIN + pattern.length + 100 * classes + 5000 * wide;
 }

@@ -1,5 +1,6 @@
 import { errorText } from '../error-text.ts';
 import type { Expr } from './ast.ts';
+import { PatternBudgetError } from '../regex.ts';
 import { BudgetExceeded, compileError, type Issue } from './cel-error.ts';
 import { check } from './checker.ts';
 import { estimateCost } from './estimate.ts';
@@ -129,6 +130,8 @@ export class Program {
         : { cost: frame.cost, value };
     } catch (error) {
       if (error instanceof BudgetExceeded) return { cost: frame.cost, error: errorText(error), isTooCostly: true };
+      // No later expression could match anything either: so this one takes all that is left.
+      if (error instanceof PatternBudgetError) return { cost: Infinity, error: errorText(error), isTooCostly: true };
       if (error instanceof RangeError) return { cost: frame.cost, error: errorText(error), isTooCostly: false };
       throw error;
     }

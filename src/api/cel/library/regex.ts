@@ -1,5 +1,5 @@
 import { errorText } from '../../error-text.ts';
-import { compileRegex } from '../../regex.ts';
+import { compileRegex, PatternBudgetError } from '../../regex.ts';
 import { matching } from '../cost.ts';
 import type { Row } from '../function.ts';
 import { CelList, Failure, type Value } from '../value.ts';
@@ -8,6 +8,7 @@ function found(text: string, pattern: string, countMax?: number): readonly strin
   try {
     return compileRegex(pattern).matches(text, countMax);
   } catch (error) {
+    if (error instanceof PatternBudgetError) throw error;
     return new Failure(`Illegal regex: ${errorText(error)}`);
   }
 }

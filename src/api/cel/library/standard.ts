@@ -11,7 +11,7 @@ import {
   traversal,
 } from '../cost.ts';
 import type { Row } from '../function.ts';
-import { compileRegex } from '../../regex.ts';
+import { compileRegex, PatternBudgetError } from '../../regex.ts';
 import { errorText } from '../../error-text.ts';
 import {
   type CelList,
@@ -141,6 +141,7 @@ function matches(text: string, pattern: string): Value {
   try {
     return compileRegex(pattern).test(text);
   } catch (error) {
+    if (error instanceof PatternBudgetError) throw error;
     return new Failure(errorText(error));
   }
 }
