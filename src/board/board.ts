@@ -4,6 +4,7 @@ import { type BoardConfig, loadBoardConfig } from '../bootstrap/board-config.ts'
 import { type BoardFiles, boardFiles } from '../bootstrap/board-files.ts';
 import type { Log } from '../process/log.ts';
 import { findOwnAddress } from '../host/own-address.ts';
+import { probeTcp } from '../wire/tcp-probe.ts';
 
 /** The board that this process runs on. No clients here: the store has none, and would have their code in memory. */
 export interface Board {
@@ -14,6 +15,7 @@ export interface Board {
   readonly log: Log;
 }
 
+const KNOCK_MS = 500;
 export const API_PORT = 6443;
 export const LOCAL_API = `https://127.0.0.1:${API_PORT}`;
 /** Where a control board's store says how it is, to the board alone. */
@@ -38,7 +40,16 @@ export async function openBoard(log: Log, signal: AbortSignal): Promise<Board> {
  * A name for this process among the candidates for a lease: a restarted process is another. A board has one server, whose
  * unit ends one process before it starts the next: so all of its names begin alike, and like no other process's.
  */
-export function serverIdentity(board: Board): { readonly identity: string; readonly predecessors: string } {
+export function serverIdentity(board: Board): {
+  readonly identity: string;
+  readonly predecessors: string;
+  /** Whether the server of another such identity takes connections, however slow it is. */
+  readonly lives: (identity: string) => Promise<boolean>;
+} {
   const predecessors = `${board.config.name}_bramble-server_`;
-  return { identity: `${predecessors}${randomBytes(8).toString('hex')}`, predecessors };
+  const lives = async (identity: string): Promise<boolean> => {
+    const address = /_bramble-server_\w+@([\d.]+)$/.exec(identity)?.[1];
+    return address !== undefined && (await probeTcp(address, API_PORT, KNOCK_MS)) === 'answers';
+  };
+  return { identity: `${predecessors}${randomBytes(8).toString('hex')}@${board.address}`, predecessors, lives };
 }

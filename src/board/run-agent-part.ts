@@ -19,12 +19,15 @@ import { defaultParts } from '../kubelet/default-parts.ts';
 import type { KubeletParts } from '../kubelet/kubelet-parts.ts';
 import { parseThresholds } from '../kubelet/eviction/thresholds.ts';
 import { runKubeletWith } from '../kubelet/run-kubelet.ts';
+import { liveEndpoints } from '../network/live-endpoints.ts';
+import { PeerWatch } from '../network/peer-watch.ts';
 import { PodPolicies } from '../network/policy/pod-policies.ts';
 import { runNetwork } from '../network/run-network.ts';
 import { runProvisioner } from '../provisioner/run-provisioner.ts';
 import { runProxy } from '../proxy/run-proxy.ts';
 import { type Board, STORE_STATUS_URL } from './board.ts';
 import { nodeClient, openApiServers } from './node-client.ts';
+import { protectServices } from './protect-services.ts';
 import { addressWatch } from './watch-address.ts';
 
 const KUBELET_PORT = 10_250;
@@ -40,16 +43,19 @@ const RESERVED_MEMORY_BYTES = { control: 352 * MIB, worker: 160 * MIB } as const
 export async function runAgentPart(board: Board, signal: AbortSignal): Promise<void> {
   const { config, files, address, log } = board;
   await ensureServingCertificate(files, config.name, Date.now());
+  void protectServices(RESERVED_MEMORY_BYTES[config.role], log);
   const servers = await openApiServers(board);
   const client = nodeClient(board, servers);
   const clock = systemClock;
   const informers = createInformerSet(client, { clock, log });
+  const peers = new PeerWatch({ clock, log: log.part('peers') });
+  const known = { endpointSlices: informers.of(endpointSlices), nodes: informers.of(nodes), nodeName: config.name };
   const shared = {
+    ...known,
+    peers,
     services: informers.of(services),
-    endpointSlices: informers.of(endpointSlices),
-    nodes: informers.of(nodes),
+    endpointSlices: liveEndpoints({ ...known, peers }),
     serviceCidrs: informers.of(serviceCidrs),
-    nodeName: config.name,
     clusterCidr: config.clusterCidr,
     serviceCidr: config.serviceCidr,
     clock,
@@ -71,6 +77,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
       [
         servers,
         informers,
+        peers,
         policies,
         { run: async (stop) => kubelet({ board, client, parts, metrics }, stop) },
         { run: async (stop) => runHealth({ ...health, log: log.part('health') }, stop) },
@@ -118,7 +125,10 @@ function volumeOptions(
 async function loadBalancer(
   { config, address, interfaceName, log: boardLog }: Board,
   client: ApiClient,
-  shared: Pick<LoadBalancerOptions, 'services' | 'endpointSlices' | 'nodes' | 'nodeName' | 'rulesLost' | 'rulesReady'>,
+  shared: Pick<
+    LoadBalancerOptions,
+    'services' | 'endpointSlices' | 'nodes' | 'nodeName' | 'peers' | 'rulesLost' | 'rulesReady'
+  >,
   signal: AbortSignal,
 ): Promise<void> {
   const log = boardLog.part('load-balancer');

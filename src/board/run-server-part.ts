@@ -14,6 +14,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
 import { runLeaderElection } from '../client/leader-election.ts';
 import { createLeaderMetrics } from '../client/leader-metrics.ts';
+import { leadingClient } from '../client/leading-client.ts';
 import { runControllers } from '../controller/run-controllers.ts';
 import { systemClock } from '../process/clock.ts';
 import { runAnnouncer } from '../host/mdns.ts';
@@ -188,9 +189,13 @@ async function scheduler(board: Board, names: Names, metrics: MetricRegistry, si
   const log = board.log.part('scheduler');
   const lease = { namespace: 'kube-system', name: 'kube-scheduler' };
   const onLeading = createLeaderMetrics(metrics, lease.name);
-  const election = { ...names, client, lease, onLeading, clock: systemClock, log };
+  const election = { ...names, client, lease, onLeading, isGated: true, clock: systemClock, log };
   const part = async (stop: AbortSignal): Promise<void> =>
-    runLeaderElection(election, async (leading) => runScheduler({ client, log, metrics }, leading), stop);
+    runLeaderElection(
+      election,
+      async (leading, gate) => runScheduler({ client: leadingClient(client, gate), log, metrics }, leading),
+      stop,
+    );
   try {
     const told = { client, metrics, securePort: SCHEDULER_PORT };
     await runTogether([{ run: part }, { run: async (stop) => sayHow(board, told, stop) }], signal);

@@ -5,6 +5,7 @@ import type { Log } from '../process/log.ts';
 import { pause } from '../process/pause.ts';
 import type { ApiClient, ObjectKey } from './api-client.ts';
 import { claimed, mayTake, observe, released, type Observed } from './leader-record.ts';
+import { LeadGate } from './leading-client.ts';
 import { leases } from './resources.ts';
 
 /** How a candidate competes for a lease. */
@@ -27,6 +28,13 @@ export interface LeaderElectionOptions {
   readonly renewDeadlineMs?: number;
   /** Between tries. */
   readonly retryPeriodMs?: number;
+  /**
+   * Whether `lead` makes all its writes through the gate that it is given. Such a leader is not ended for being late: its
+   * writes wait until the lease is renewed, and it keeps its caches.
+   */
+  readonly isGated?: boolean;
+  /** Whether the holder of that identity is known to live. Such a holder gets PATIENCE_MS to renew. Never throws. */
+  readonly lives?: (identity: string) => Promise<boolean>;
   readonly random?: () => number;
   /** Told of each new holder, `''` when there is none. */
   readonly onHolder?: (identity: string) => void;
@@ -58,6 +66,10 @@ const TRY_MIN_MS = 1000;
 const SLOWNESS_MAX = 8;
 /** How many tries in a row must take less than a quarter of the usual deadline before the usual times hold again. */
 const QUICK_MIN = 5;
+/** Least time that a holder gets who is late but lives. */
+const PATIENCE_MS = 45_000;
+/** Most time that a gated leader waits for a renewal before it ends. */
+const GATED_MS = 120_000;
 /** Upstream's JitterFactor. */
 const JITTER = 1.2;
 
@@ -71,7 +83,7 @@ const JITTER = 1.2;
  */
 export async function runLeaderElection(
   options: LeaderElectionOptions,
-  lead: (signal: AbortSignal) => Promise<void>,
+  lead: (signal: AbortSignal, gate: LeadGate) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
   const candidate = new Candidate(options);
@@ -82,10 +94,12 @@ export async function runLeaderElection(
     const leading = AbortSignal.any([signal, stop.signal]);
     options.onLeading?.(true);
     // Settled from the start: what it throws while a renewal is under way must not end the process.
-    const led = Promise.allSettled([lead(leading).finally(() => stop.abort())]);
-    await candidate.renewUntilLost(leading);
+    const gate = new LeadGate();
+    const led = Promise.allSettled([lead(leading, gate).finally(() => stop.abort())]);
+    await candidate.renewUntilLost(gate, leading);
     const asked = signal.aborted || !leading.aborted;
     stop.abort();
+    gate.end();
     const [result] = await led;
     options.onLeading?.(false);
     await candidate.release();
@@ -103,8 +117,8 @@ class Candidate {
   readonly #options: LeaderElectionOptions;
   readonly #durationMs: number;
   readonly #deadlineMs: number;
-  /** When the last request that took or renewed the lease was sent. */
-  #renewedMs = 0;
+  /** Until when the lease is ours for certain. */
+  #untilMs = 0;
   #lease: Lease | undefined;
   #observed: Observed | undefined;
   #hasLooked = false;
@@ -133,23 +147,31 @@ class Candidate {
     return false;
   }
 
-  /** Renews every retry period; settles when that failed for the renew deadline, when another took it, or when aborted. */
-  async renewUntilLost(signal: AbortSignal): Promise<void> {
-    const { clock, retryPeriodMs = RETRY_PERIOD_MS } = this.#options;
+  /** Renews every retry period; settles when that failed for too long, when another took the lease, or when aborted. */
+  async renewUntilLost(gate: LeadGate, signal: AbortSignal): Promise<void> {
+    const { clock, identity, isGated = false, log, lease, retryPeriodMs = RETRY_PERIOD_MS } = this.#options;
+    const transitions = this.#lease?.spec?.leaseTransitions;
     let renewed = true;
     while (!signal.aborted) {
-      const untilMs = this.#renewedMs + this.#deadlineMs * this.#slowness;
       const pauseMs = renewed ? retryPeriodMs : RENEW_RETRY_MS;
-      await pause(clock, Math.min(pauseMs, Math.max(0, untilMs - clock.monotonicMs())), signal);
-      const leftMs = untilMs - clock.monotonicMs();
+      const untilPauseMs = gate.isOpen ? Math.max(0, this.#untilMs - clock.monotonicMs()) : pauseMs;
+      await pause(clock, Math.min(pauseMs, untilPauseMs), signal);
+      const leftMs = this.#untilMs - clock.monotonicMs();
       if (signal.aborted) return;
-      if (leftMs <= 0) {
+      if (leftMs <= 0 && gate.isOpen) {
         this.#slowness = Math.min(2 * this.#slowness, SLOWNESS_MAX);
         this.#quickTries = 0;
-        return;
+        if (!isGated) return;
+        gate.close();
+        log.info('the lease is not renewed in time: writes wait', { lease: lease.name });
       }
-      renewed = await this.#tryWithin(Math.min(leftMs, Math.max(leftMs / 2, TRY_MIN_MS)), signal);
-      if (!renewed && this.#observed !== undefined && this.#observed.holder !== this.#options.identity) return;
+      if (-leftMs >= GATED_MS) return;
+      const lateMs = (this.#deadlineMs * this.#slowness) / 2;
+      renewed = await this.#tryWithin(leftMs > 0 ? Math.min(leftMs, Math.max(leftMs / 2, TRY_MIN_MS)) : lateMs, signal);
+      if (!renewed && this.#observed !== undefined && this.#observed.holder !== identity) return;
+      // Another has led in between: the caches may not show its writes yet.
+      if (renewed && this.#lease?.spec?.leaseTransitions !== transitions) return;
+      if (renewed) gate.open();
     }
   }
 
@@ -172,6 +194,7 @@ class Candidate {
   async #tryWithin(ms: number, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
+    const validMs = this.#deadlineMs * this.#slowness;
     const deadline = new AbortController();
     const either = AbortSignal.any([signal, deadline.signal]);
     const timer = clock.sleepMs(ms, either).then(
@@ -184,7 +207,7 @@ class Candidate {
     await timer;
     if (!taken || isLate) return false;
     // Counted from before the request was sent: the others saw the renewal later than that.
-    this.#renewedMs = startMs;
+    this.#untilMs = startMs + validMs;
     this.#quickTries = clock.monotonicMs() - startMs < this.#deadlineMs / 4 ? this.#quickTries + 1 : 0;
     if (this.#quickTries >= QUICK_MIN) this.#slowness = 1;
     return true;
@@ -199,15 +222,23 @@ class Candidate {
       this.#saw(await this.#read(signal));
       if (!this.#hasLooked) this.#predecessor = this.#findPredecessor();
       this.#hasLooked = true;
-      const { identity, clock } = this.#options;
-      const nowMs = clock.monotonicMs();
-      if (this.#observed !== undefined && !mayTake(this.#observed, identity, nowMs, this.#predecessor)) return false;
+      if (!(await this.#mayTake())) return false;
       return await this.#writeUnlessChanged(signal);
     } catch (error) {
       this.#lease = undefined;
       if (!signal.aborted) log.warn('could not get or renew the lease', { lease: key.name, error });
       return false;
     }
+  }
+
+  async #mayTake(): Promise<boolean> {
+    const { identity, clock, lives } = this.#options;
+    const observed = this.#observed;
+    if (observed === undefined) return true;
+    const nowMs = clock.monotonicMs();
+    if (!mayTake(observed, identity, nowMs, this.#predecessor)) return false;
+    const isLate = !['', identity, this.#predecessor].includes(observed.holder);
+    return !(isLate && nowMs - observed.atMs < PATIENCE_MS && (await lives?.(observed.holder)) === true);
   }
 
   #findPredecessor(): string | undefined {

@@ -30,6 +30,7 @@ import { createPodGarbageCollector } from './nodes/pod-gc.ts';
 import { createReplicaSetController, createReplicationController } from './workloads/replica-set.ts';
 import { createResourceClaimController } from './devices/resource-claim.ts';
 import { createResourceQuotaController } from './objects/resource-quota.ts';
+import { createRespreadController } from './nodes/respread.ts';
 import { createRootCaController } from './identity/root-ca.ts';
 import { createServiceAccountController } from './identity/service-account.ts';
 import { createServiceRangeController } from './services/service-range.ts';
@@ -85,7 +86,8 @@ export function allControllers(settings: ControllerSettings): readonly Entry[] {
     ['root-ca-certificate-publisher-controller', 'root-ca-cert-publisher', createRootCaController(authority.certPem)],
     ['node-ipam-controller', 'node-controller', createNodeIpamController(clusterCidr)],
     ['node-lifecycle-controller', 'node-controller', createNodeLifecycleController(settings.probe)],
-    ['taint-eviction-controller', 'node-controller', createTaintEvictionController],
+    ['taint-eviction-controller', 'node-controller', createTaintEvictionController(settings.probe)],
+    ['respread-controller', 'node-controller', createRespreadController],
     ['pod-garbage-collector-controller', 'pod-garbage-collector', createPodGarbageCollector],
     ['garbage-collector-controller', 'generic-garbage-collector', createGarbageCollector],
     ['persistentvolume-binder-controller', 'persistent-volume-binder', createVolumeBinder],

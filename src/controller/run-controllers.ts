@@ -3,6 +3,7 @@ import { createEventRecorder } from '../client/event-recorder.ts';
 import { createInformerSet } from '../client/informer-set.ts';
 import { type LeaderElectionOptions, runLeaderElection } from '../client/leader-election.ts';
 import { createLeaderMetrics } from '../client/leader-metrics.ts';
+import { type LeadGate, leadingClient } from '../client/leading-client.ts';
 import type { WorkQueueObserver } from '../client/work-queue.ts';
 import { createWorkQueueMetrics } from '../client/work-queue-metrics.ts';
 import type { Clock } from '../process/clock.ts';
@@ -21,6 +22,8 @@ export interface ControllersOptions extends ControllerSettings {
   readonly identity: string;
   /** How identities of earlier starts of this process begin: see LeaderElectionOptions. */
   readonly predecessors?: string;
+  /** See LeaderElectionOptions. */
+  readonly lives?: (identity: string) => Promise<boolean>;
   /** Which run, as upstream's `--controllers` says it; all unless set. */
   readonly controllers?: readonly string[];
   /** Other times than the lease's usual ones. */
@@ -35,30 +38,32 @@ const LEASE = 'kube-controller-manager';
 
 /** Runs all controllers while this process leads; the others stand by. */
 export async function runControllers(options: ControllersOptions, signal: AbortSignal): Promise<void> {
-  const { client, identity, predecessors, metrics, clock, log } = options;
+  const { client, identity, predecessors, lives, metrics, clock, log } = options;
   const queueObserver = metrics === undefined ? undefined : createWorkQueueMetrics(metrics);
   const election: LeaderElectionOptions = {
     ...options.leaderElection,
     client,
     lease: { namespace: 'kube-system', name: LEASE },
     identity,
+    isGated: true,
+    ...(lives === undefined ? {} : { lives }),
     ...(predecessors === undefined ? {} : { predecessors }),
     ...(metrics === undefined ? {} : { onLeading: createLeaderMetrics(metrics, LEASE) }),
     clock,
     log,
   };
-  await runLeaderElection(election, async (leading) => runAll(options, queueObserver, leading), signal);
+  await runLeaderElection(election, async (leading, gate) => runAll(options, { queueObserver, gate }, leading), signal);
 }
 
 async function runAll(
   options: ControllersOptions,
-  queueObserver: ((name: string) => WorkQueueObserver) | undefined,
+  { queueObserver, gate }: { queueObserver: ((name: string) => WorkQueueObserver) | undefined; gate: LeadGate },
   signal: AbortSignal,
 ): Promise<void> {
   const { client, clock, log } = options;
   const informers = createInformerSet(client, { clock, log });
   const contextOf = (own: ApiClient): ControllerContext => ({
-    client: own,
+    client: leadingClient(own, gate),
     reader: client,
     informers,
     recorder: (component) => createEventRecorder({ client: own, component, clock, log }),

@@ -1,10 +1,10 @@
-import { connect } from 'node:net';
 import { Http2Connection } from '../client/http2-connection.ts';
+import { probeTcp } from '../wire/tcp-probe.ts';
 
 /** Whether somebody serves at an address. */
 export interface ServedProbe {
-  /** False when there was no answer until `signal` was aborted. */
-  isServed(signal: AbortSignal): Promise<boolean>;
+  /** False when a connection is refused, or not answered within the time. Never throws. */
+  isServed(limitMs: number): Promise<boolean>;
   /** Gives back what is kept between two questions. */
   drop(): void;
 }
@@ -19,6 +19,8 @@ interface ApiProbeOptions {
 /** Time limits for a sign of life, and for a new connection in the background. */
 const PING_MS = 150;
 const OPEN_MS = 3000;
+/** A server that was too busy for a ping is spared new TLS handshakes for this long. */
+const BUSY_MS = 15_000;
 
 /**
  * Whether somebody serves the API at an address, asked again and again: by a ping on one connection that is kept, which
@@ -29,6 +31,7 @@ export class ApiProbe implements ServedProbe {
   readonly #options: ApiProbeOptions;
   #connection: Http2Connection | undefined;
   #isOpening = false;
+  #openAfterMs = 0;
   /** Between a question and `drop`. */
   #isInUse = false;
 
@@ -36,14 +39,16 @@ export class ApiProbe implements ServedProbe {
     this.#options = options;
   }
 
-  async isServed(signal: AbortSignal): Promise<boolean> {
+  async isServed(limitMs: number): Promise<boolean> {
     this.#isInUse = true;
     const connection = this.#connection;
     if (connection?.isUsable === true) {
       await connection.probe(PING_MS);
       if (connection.isUsable) return true;
+      this.#openAfterMs = performance.now() + BUSY_MS;
     }
-    const isServed = await this.#connects(signal);
+    const { address, port } = this.#options;
+    const isServed = (await probeTcp(address, port, limitMs)) === 'answers';
     if (isServed) this.#keep();
     return isServed;
   }
@@ -55,28 +60,17 @@ export class ApiProbe implements ServedProbe {
     connection?.destroy();
   }
 
-  #connects(signal: AbortSignal): Promise<boolean> {
-    const { address, port } = this.#options;
-    return new Promise((resolve) => {
-      const socket = connect({ host: address, port, signal });
-      socket.once('connect', () => {
-        socket.destroy();
-        resolve(true);
-      });
-      socket.once('error', () => resolve(false));
-    });
-  }
-
   /** Makes the connection that is kept, without keeping anybody waiting. */
   #keep(): void {
-    if (this.#isOpening) return;
+    if (this.#isOpening || performance.now() < this.#openAfterMs) return;
     this.#isOpening = true;
     const { address, port } = this.#options;
     const limits = { connectTimeoutMs: OPEN_MS, pingEveryMs: OPEN_MS, pingTimeoutMs: OPEN_MS };
     Http2Connection.open(`https://${address}:${port}`, { insecureSkipVerify: true }, limits)
       .then(async (connection) => this.#keepUntilLost(connection))
       .catch(() => {
-        this.#isOpening = false; // the next question tries again
+        this.#isOpening = false;
+        this.#openAfterMs = performance.now() + BUSY_MS;
       });
   }
 

@@ -6,6 +6,7 @@ import { leases } from '../client/resources.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { createNetLinks, type NetLinks } from '../host/net-links.ts';
+import { Hesitation } from '../process/hesitation.ts';
 import { pause } from '../process/pause.ts';
 import { announceAddress } from './announce-address.ts';
 import { ApiProbe, type ServedProbe } from './api-probe.ts';
@@ -33,20 +34,25 @@ const LEASE: ObjectKey = { namespace: 'kube-system', name: 'bramble-api-address'
 const PORT = 6443;
 
 /**
- * The Lease alone would have to be short for a quick move, which costs a write to flash every half second for ever, and
- * loses the address with each slow write. So it is long, and the others look whether the address is served: when it is
- * not, they take the Lease before its time. Two holders for a moment do no harm: all API servers are equal, and the
- * last announcement wins.
+ * The Lease decides only who may take the address. Whether it must move is decided by looking at it: when nobody serves there,
+ * the others take the Lease before its time. So the Lease is long, and a holder that is slow keeps the address. Two holders for
+ * a moment do no harm: all API servers are equal, and the last announcement wins.
  */
-const LEASE_MS = 8000;
+const LEASE_MS = 75_000;
 const RENEW_MS = 2000;
-/** Less than LEASE_MS, more than the store takes for a new leader: until then a healthy holder stays. */
-const RENEW_DEADLINE_MS = 5000;
+/** Without a renewal for this long, another board may have the address: the holder stops announcing it, and listens. */
+const DOUBT_MS = 5000;
+/** Without a renewal for this long, the holder's API server is of no use, and the address is left to the others. */
+const RENEW_DEADLINE_MS = 60_000;
 const RENEW_RETRY_MS = 300;
-/** The kernel takes the address from a holder that hangs; longer than RENEW_DEADLINE_MS after the last time it was put. */
-const VALID_SECONDS = 10;
+/** The kernel takes the address from a holder that hangs. Long enough for a starved board to start a program. */
+const VALID_SECONDS = 40;
 /** How often the address is put anew. Not at each renewal: starting a program costs a process at rest more than all else. */
-const PUT_AGAIN_MS = 3500;
+const PUT_AGAIN_MS = 10_000;
+/** A new holder gets this time to put the address on its interface; twice as much after each move that failed. */
+const NEW_HOLDER = { firstMs: 4000, maxMs: 32_000, calmMs: 120_000 } as const;
+/** Putting or removing the address. */
+const LINK_MS = 15_000;
 
 /** Between two looks, and after one that failed. */
 const LOOK_MS = 500;
@@ -58,6 +64,8 @@ const LOOK_TIMEOUT_MS = 200;
  * alone never take the address from a holder that renews: boards under load would take it from each other.
  */
 const LOOK_LATE_MS = 100;
+/** Late looks are enough against a holder that has not renewed for this long. */
+const UNRENEWED_MS = 8000;
 /** Looks in a row that must fail: one lost packet is no pulled plug. */
 const LOOKS_FAILED_MIN = 3;
 /**
@@ -97,10 +105,18 @@ class AddressClaim {
   #lease: Lease | undefined;
   #observed: Observed | undefined;
   #looksFailed = 0;
+  /** When the last write that took or renewed the Lease was sent. */
+  #renewedMs = 0;
+  /** Never rejects. The address is not removed while it is being put. */
+  #putting: Promise<unknown> = Promise.resolve();
+  readonly #moves: Hesitation;
+  /** Until when a new holder that has not been seen to serve yet keeps the Lease. */
+  #graceUntilMs = 0;
 
   constructor(options: FloatingAddressOptions) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
+    this.#moves = new Hesitation(this.#clock, NEW_HOLDER);
     this.#links = options.links ?? createNetLinks();
     const onLost = (): void => this.#hurry.abort();
     const { address, port = PORT } = options;
@@ -125,11 +141,11 @@ class AddressClaim {
       let isKnown = false;
       rounds = this.#looksFailed === 0 ? 0 : rounds + 1;
       const slowness = Math.min(2 ** Math.floor(Math.max(0, rounds - ROUNDS_PATIENT) / 2), SLOWNESS_MAX);
-      if (this.#looksFailed === 0) await this.#look(signal);
-      else [isKnown] = await Promise.all([this.#read(READ_MS * slowness, signal), this.#look(signal)]);
+      if (this.#looksFailed === 0) await this.#look();
+      else [isKnown] = await Promise.all([this.#read(READ_MS * slowness, signal), this.#look()]);
       // What was seen last will do: if somebody wrote since, the write is a conflict.
       const canWrite = this.#looksFailed > 0 && (isKnown || this.#lease !== undefined);
-      const takeMs = Math.min(TAKE_MS * slowness, RENEW_DEADLINE_MS - RENEW_MS);
+      const takeMs = TAKE_MS * slowness;
       if (canWrite && this.#mayTake() && (await this.#write(takeMs, signal)) === 'held') return true;
       const pauseMs = this.#looksFailed > 0 ? LOOK_AGAIN_MS : LOOK_MS;
       const either = AbortSignal.any([signal, this.#hurry.signal]);
@@ -144,17 +160,16 @@ class AddressClaim {
     const stop = new AbortController();
     const holding = AbortSignal.any([signal, stop.signal]);
     const takenMs = this.#clock.monotonicMs();
-    let announcing = Promise.resolve();
     try {
       await this.#links.putAddress(address, device, VALID_SECONDS, holding);
       log.info('holding the API address', { address, device, tookMs: this.#clock.monotonicMs() - takenMs });
-      announcing = announceAddress({ address, device, log, links: this.#links, clock: this.#clock }, holding);
-      await this.#renew(takenMs, holding);
+      this.#renewedMs = takenMs;
+      await Promise.race([this.#renew(holding), this.#keepPut(holding)]);
     } catch (error) {
       if (!signal.aborted) log.error('cannot hold the API address', { address, device, error });
     }
     stop.abort();
-    await announcing;
+    await this.#putting;
     await this.drop();
     await this.#release();
     if (!signal.aborted) log.warn('gave the API address up', { address });
@@ -163,7 +178,7 @@ class AddressClaim {
   /** Takes the address off this board. Not abortable: it is what an abort asks for. */
   async drop(): Promise<void> {
     const { address, device, log } = this.#options;
-    const limit = AbortSignal.timeout(REQUEST_MS);
+    const limit = AbortSignal.timeout(LINK_MS);
     await this.#links
       .removeAddress(address, device, limit)
       .catch((error: unknown) => log.warn('cannot remove the API address', { address, device, error }));
@@ -173,17 +188,18 @@ class AddressClaim {
     const { identity, log } = this.#options;
     if (this.#observed === undefined) return true; // there is no Lease
     if (mayTake(this.#observed, identity, this.#clock.monotonicMs())) return true;
-    if (this.#looksFailed < LOOKS_FAILED_MIN) return false;
+    const nowMs = this.#clock.monotonicMs();
+    const isUnrenewed = nowMs - this.#observed.atMs >= UNRENEWED_MS;
+    if (this.#looksFailed < LOOKS_FAILED_MIN - Number(isUnrenewed) || nowMs < this.#graceUntilMs) return false;
     log.info('nobody serves at the API address: taking it', { holder: this.#observed.holder });
     return true;
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #look(): Promise<void> {
     const startMs = this.#clock.monotonicMs();
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(LOOK_TIMEOUT_MS)]);
-    const isThere = await this.#probe.isServed(limit).catch(() => false);
+    const isThere = await this.#probe.isServed(LOOK_TIMEOUT_MS);
     const isLate = this.#clock.monotonicMs() - startMs > LOOK_TIMEOUT_MS + LOOK_LATE_MS;
-    if (isThere) this.#looksFailed = 0;
+    if (isThere) [this.#looksFailed, this.#graceUntilMs] = [0, 0];
     else if (!isLate || this.#looksFailed < LOOKS_FAILED_MIN - 1) this.#looksFailed += 1;
   }
 
@@ -219,30 +235,51 @@ class AddressClaim {
     }
   }
 
-  /** Settles when the Lease is lost, or could not be renewed for RENEW_DEADLINE_MS, unless nobody else could take it. */
-  async #renew(takenMs: number, signal: AbortSignal): Promise<void> {
-    const { identity, address, device, isAlone } = this.#options;
-    let renewedMs = takenMs;
-    let putMs = takenMs;
+  /** Renews the Lease and announces the address. Settles when another has the Lease, or it was not renewed for too long. */
+  async #renew(signal: AbortSignal): Promise<void> {
+    const { identity, address, device, log, isAlone } = this.#options;
+    const announcement = { address, device, log, links: this.#links, clock: this.#clock };
+    let announcing: AbortController | undefined;
     let pauseMs: number = RENEW_MS;
     while (!signal.aborted) {
-      await pause(this.#clock, pauseMs, signal);
-      const startMs = this.#clock.monotonicMs();
-      const leftMs = renewedMs + RENEW_DEADLINE_MS - startMs;
-      if (signal.aborted) return;
-      const isOverdue = leftMs <= 0;
-      if (isOverdue && (await isAlone?.()) !== true) return;
-      const result = await this.#write(isOverdue ? REQUEST_MS : Math.min(REQUEST_MS, leftMs), signal);
-      // A write that was given up may have landed and made this one a conflict: what is there now decides.
-      if (result === 'lost') await this.#read(REQUEST_MS, signal);
-      if (this.#observed !== undefined && this.#observed.holder !== identity) return;
-      if (result === 'held') renewedMs = startMs;
-      if ((result === 'held' || isOverdue) && startMs - putMs >= PUT_AGAIN_MS) {
-        putMs = startMs;
-        await this.#links.putAddress(address, device, VALID_SECONDS, signal);
+      if (this.#silentMs() > DOUBT_MS) {
+        announcing?.abort();
+        announcing = undefined;
+      } else if (announcing === undefined) {
+        announcing = new AbortController();
+        void announceAddress(announcement, AbortSignal.any([signal, announcing.signal]));
       }
+      await pause(this.#clock, pauseMs, signal);
+      if (signal.aborted || (this.#silentMs() > RENEW_DEADLINE_MS && (await isAlone?.()) !== true)) return;
+      const startMs = this.#clock.monotonicMs();
+      // The longer no write got through, the more time the next one gets.
+      const limitMs = Math.min(Math.max(REQUEST_MS, this.#silentMs() / 2), SLOWNESS_MAX * REQUEST_MS);
+      const result = await this.#write(limitMs, signal);
+      // A write that was given up may have landed and made this one a conflict: what is there now decides.
+      if (result === 'lost') await this.#read(limitMs, signal);
+      if (this.#observed !== undefined && this.#observed.holder !== identity) return;
+      if (result === 'held') this.#renewedMs = startMs;
       pauseMs = result === 'held' ? RENEW_MS : RENEW_RETRY_MS;
     }
+  }
+
+  /** Keeps the kernel from taking the address, whatever the API does. Settles when another board answers for it. */
+  async #keepPut(signal: AbortSignal): Promise<void> {
+    const { address, device, log } = this.#options;
+    while (!signal.aborted) {
+      await pause(this.#clock, PUT_AGAIN_MS, signal);
+      const isInDoubt = !signal.aborted && this.#silentMs() > DOUBT_MS;
+      const other = isInDoubt ? await this.#links.whoHas(address, device, signal).catch(() => undefined) : undefined;
+      if (signal.aborted || other !== undefined) return;
+      this.#putting = this.#links.putAddress(address, device, VALID_SECONDS, signal).catch((error: unknown) => {
+        if (!signal.aborted) log.warn('cannot put the API address anew', { address, device, error });
+      });
+      await this.#putting;
+    }
+  }
+
+  #silentMs(): number {
+    return this.#clock.monotonicMs() - this.#renewedMs;
   }
 
   /** Lets others have the Lease at once. */
@@ -264,7 +301,12 @@ class AddressClaim {
     this.#observed = observe(before, lease, this.#clock.monotonicMs(), LEASE_MS);
     // A new holder gets its own chance to be seen.
     const { holder } = this.#observed;
-    if (before !== undefined && holder !== before.holder && holder !== '') this.#looksFailed = 0;
+    if (holder === before?.holder || holder === '') return;
+    if (before !== undefined) this.#looksFailed = 0;
+    // A holder renews only after it has put the address.
+    if (lease.spec?.renewTime !== lease.spec?.acquireTime) return;
+    this.#moves.acted();
+    this.#graceUntilMs = this.#clock.monotonicMs() + this.#moves.ms;
   }
 }
 

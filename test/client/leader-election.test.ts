@@ -1,7 +1,9 @@
 import t from 'tap';
 import { StatusError } from '../../src/api/status.ts';
-import { runLeaderElection } from '../../src/client/leader-election.ts';
-import { leases } from '../../src/client/resources.ts';
+import type { ApiClient } from '../../src/client/api-client.ts';
+import { type LeaderElectionOptions, runLeaderElection } from '../../src/client/leader-election.ts';
+import { leadingClient } from '../../src/client/leading-client.ts';
+import { configMaps, leases } from '../../src/client/resources.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient, type FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock, settle, type FakeClock } from '../fake/clock.ts';
@@ -14,7 +16,7 @@ function candidate(
   clock: FakeClock,
   identity: string,
   reach: () => boolean = () => true,
-  extra: { readonly predecessors?: string } = {},
+  extra: Pick<LeaderElectionOptions, 'predecessors' | 'isGated' | 'lives'> = {},
 ) {
   const stop = new AbortController();
   const spells: string[] = [];
@@ -31,16 +33,25 @@ function candidate(
       },
     });
   }
+  let writer: ApiClient | undefined;
   const running = runLeaderElection(
     { ...extra, client: own, lease, identity, clock, log: silentLog, random: () => 0 },
-    async (signal) => {
+    async (signal, gate) => {
+      writer = leadingClient(client, gate);
       const from = clock.monotonicMs();
       await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
       spells.push(`${from}-${clock.monotonicMs()}`);
     },
     stop.signal,
   );
-  return { stop, spells, running };
+  /** What became of each write that it tried as the leader. */
+  const writes: string[] = [];
+  const write = (name: string): void =>
+    void writer?.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'ns', name } }).then(
+      () => writes.push(`${name} written`),
+      () => writes.push(`${name} refused`),
+    );
+  return { stop, spells, running, write, writes };
 }
 
 void t.test('one candidate leads and renews; a clean stop hands over at once', async (t) => {
@@ -216,4 +227,35 @@ void t.test('a renewal that hangs, and one whose answer was lost, do not cost th
   a.stop.abort();
   await a.running;
   t.same(a.spells, ['0-29000']);
+});
+
+void t.test('a gated leader that is late keeps the lead while it lives, and writes nothing meanwhile', async (t) => {
+  const client = createFakeApiClient();
+  const clock = createFakeClock();
+  let isLate = false;
+  const a = candidate(client, clock, 'a', () => !isLate, { isGated: true });
+  await clock.advance(0);
+  const b = candidate(client, clock, 'b', undefined, { isGated: true, lives: async () => true });
+  const holder = async () => (await client.get(leases, lease.namespace, lease.name)).spec?.holderIdentity;
+  const late = async (name: string, ms: number): Promise<void> => {
+    isLate = true;
+    await clock.advance(12_000);
+    a.write(name);
+    await clock.advance(ms - 12_000);
+  };
+  await late('first', 35_000);
+  t.same(a.writes, []);
+  isLate = false;
+  await clock.advance(1000);
+  t.same([await holder(), a.spells, a.writes], ['a', [], ['first written']]);
+
+  await late('second', 60_000);
+  t.equal(await holder(), 'b', 'patience has an end');
+  isLate = false;
+  await clock.advance(1000);
+  t.same([a.spells.length, a.writes], [1, ['first written', 'second refused']]);
+  for (const { stop, running } of [a, b]) {
+    stop.abort();
+    await running;
+  }
 });

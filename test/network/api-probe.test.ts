@@ -52,7 +52,7 @@ void t.test('isServed() asks over one connection, and tells at once when it is l
   let lost = 0;
   const probe = new ApiProbe({ address: '127.0.0.1', port: served.port, onLost: () => (lost += 1) });
   t.teardown(() => probe.drop());
-  const ask = async (): Promise<boolean> => probe.isServed(AbortSignal.timeout(2000));
+  const ask = async (): Promise<boolean> => probe.isServed(2000);
 
   t.equal(await ask(), true);
   await until(() => served.sessions.size === 1);
@@ -71,24 +71,24 @@ void t.test('drop() ends the connection, untold, and the next question makes ano
   let lost = 0;
   const probe = new ApiProbe({ address: '127.0.0.1', port: served.port, onLost: () => (lost += 1) });
   t.teardown(() => probe.drop());
-  t.equal(await probe.isServed(AbortSignal.timeout(2000)), true);
+  t.equal(await probe.isServed(2000), true);
   await until(() => served.sessions.size === 1);
   // The server's side stands a moment before this one.
   await until(async () => {
     const before = served.connections();
-    return (await probe.isServed(AbortSignal.timeout(2000))) && served.connections() === before;
+    return (await probe.isServed(2000)) && served.connections() === before;
   });
   const [session] = served.sessions;
   probe.drop();
   await until(() => session?.destroyed === true);
   t.equal(lost, 0);
-  t.equal(await probe.isServed(AbortSignal.timeout(2000)), true);
+  t.equal(await probe.isServed(2000), true);
 });
 
 void t.test('isServed() is false where nobody listens', async (t) => {
   const served = await serve(t);
   await served.stop();
   const probe = new ApiProbe({ address: '127.0.0.1', port: served.port, onLost: () => undefined });
-  t.equal(await probe.isServed(AbortSignal.timeout(2000)), false);
+  t.equal(await probe.isServed(2000), false);
   probe.drop();
 });

@@ -63,7 +63,11 @@ void t.test(
     const api = createFakeApiClient();
     const cut = new Set<string>();
     const board = (name: string, one: NetworkNamespace): void => {
-      const isServed = async (signal: AbortSignal): Promise<boolean> => /^c\d/.test(await ask(one, 250, signal));
+      const isServed = async (limitMs: number): Promise<boolean> =>
+        ask(one, 250, AbortSignal.timeout(limitMs)).then(
+          (answer) => /^c\d/.test(answer),
+          () => false,
+        );
       const options = {
         client: cutClient(api, () => cut.has(name)),
         address: ADDRESS,

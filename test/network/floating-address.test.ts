@@ -34,6 +34,8 @@ class Shelf {
   readonly announced: string[] = [];
   /** Unless 0: boards so busy that none hears an answer, and each sees that only after so long. */
   lookMs = 0;
+  /** How long a starved board takes to put the address on its interface. */
+  putMs = 0;
   /** One board is the whole shelf. */
   isAlone = false;
   readonly #cut = new Set<string>();
@@ -88,9 +90,13 @@ class Shelf {
   #linksOf(name: string): NetLinks {
     return {
       ...unusedLinks,
-      putAddress: async () => void this.holders.add(name),
+      putAddress: async (_address, _device, _seconds, signal) => {
+        if (this.putMs > 0) await this.clock.sleepMs(this.putMs, signal);
+        this.holders.add(name);
+      },
       removeAddress: async () => void this.holders.delete(name),
       announce: async () => void this.announced.push(name),
+      whoHas: async () => [...this.holders].find((other) => other !== name && !this.#cut.has(name)),
     };
   }
 }
@@ -126,10 +132,14 @@ void t.test('runFloatingAddress() moves the address within 1.2 s of a pulled plu
   t.ok(next, 'somebody else has it');
   t.equal(own.announced.at(-1), next);
   await own.pass(5000);
-  t.same([...own.holders], [next], 'the old holder, alive but cut off, has given it up');
-  own.mend('c1');
+  own.announced.length = 0;
   await own.pass(20_000);
-  t.same([...own.holders], [next], 'and does not take it back');
+  own.mend('c1');
+  await own.pass(500);
+  t.same([...own.holders], [next], 'the old holder gives it up as soon as it is back');
+  t.notOk(own.announced.includes('c1'), 'and has not announced it meanwhile');
+  await own.pass(20_000);
+  t.same([...own.holders], [next], 'nor does it take it back');
 });
 
 void t.test(
@@ -141,8 +151,10 @@ void t.test(
     t.same([...own.holders], ['c1']);
     own.cut('c1');
     await own.pass(15_000);
-    t.equal(own.holders.has('c1'), false);
-    t.equal(own.holders.size, 1, 'a holder that is gone loses it with its Lease');
+    own.mend('c1');
+    await own.pass(500);
+    t.equal(own.holders.has('c1'), false, 'a holder that does not renew loses it');
+    t.equal(own.holders.size, 1);
     own.lookMs = 0;
     await own.pass(500); // for looks under way to end
   },
@@ -154,7 +166,7 @@ void t.test('runFloatingAddress() leaves the address to the only board, however 
   own.server.onCall = () => {
     throw new StatusError('Timeout', 'busy');
   };
-  await own.pass(60_000);
+  await own.pass(70_000);
   t.same([...own.holders], ['c1']);
   own.isAlone = false;
   await own.pass(6_000);
@@ -162,19 +174,19 @@ void t.test('runFloatingAddress() leaves the address to the only board, however 
   own.server.onCall = () => undefined;
 });
 
-void t.test('runFloatingAddress() keeps the address where it is while nobody can write for 3 s', async (t) => {
+void t.test('runFloatingAddress() keeps the address where it is while nobody can write for 50 s', async (t) => {
   const own = await shelf(t, 'c1', 'c2');
   const refuse = (): void => {
     throw new StatusError('Timeout', 'no leader');
   };
   own.server.onCall = refuse;
-  await own.pass(3000);
+  await own.pass(50_000);
   t.same([...own.holders], ['c1']);
   own.server.onCall = () => undefined;
   await own.pass(3000);
   t.same([...own.holders], ['c1']);
   own.server.onCall = refuse;
-  await own.pass(8000);
+  await own.pass(63_000);
   t.same([...own.holders], [], 'for longer than that it may not be held');
   own.server.onCall = () => undefined;
   await own.pass(3000);
@@ -240,4 +252,13 @@ void t.test('runFloatingAddress() drops an address that a killed process left', 
   await own.pass(100);
   t.same([...own.holders], ['c2']);
   await own.stop('c1');
+});
+
+void t.test('runFloatingAddress() moves the address once, though the new holder is slow to put it', async (t) => {
+  const own = await shelf(t, 'c1', 'c2', 'c3');
+  own.putMs = 2500;
+  own.cut('c1');
+  await own.pass(20_000);
+  t.equal((await own.server.get(leases, 'kube-system', 'bramble-api-address')).spec?.leaseTransitions, 1);
+  t.equal(own.holders.size, 2, 'the new holder, and the one that is cut off');
 });

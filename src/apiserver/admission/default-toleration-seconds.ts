@@ -1,5 +1,7 @@
 import { qualifiedResource } from '../../api/kinds/kind.ts';
+import { controllerRefOf } from '../../api/object-facts.ts';
 import type { Pod, Toleration } from '../../api/objects.ts';
+import { claimNamesOf } from '../../api/persistent-volume.ts';
 import type { AdmissionPlugin } from './admission.ts';
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
@@ -11,16 +13,18 @@ export interface TolerationDefaults {
 }
 
 /**
- * How long a pod bears with a node that is not well, unless it says otherwise. Upstream has 300 s for both, since in a
- * datacentre a silent node is mostly a network that comes back. On a shelf a silent board is mostly one without power. The
- * node lifecycle controller takes 3 to 4 s to be sure, longer than a cable that is put into another socket; a new pod starts
- * in 1 or 2 s. So what a board ran answers again within 6 s or so. A node that still talks (not ready: its runtime restarts,
- * say) gets more time, since its pods are most likely running. Whoever wants it otherwise sets tolerations, or the two flags.
+ * How long a pod bears with a node that is not well, unless it says otherwise. An eviction cannot be undone, so it is quick only
+ * where a controller replaces the pod without loss. On a shelf a silent board is mostly one without power, and the node
+ * lifecycle controller takes 3 to 4 s to be sure. A node that still talks (not ready: its runtime restarts, say) gets more
+ * time, since its pods are most likely running.
  */
-const NOT_READY_SECONDS = 30;
-const UNREACHABLE_SECONDS = 2;
-/** A pod with data gains little by a quick move, which waits for its volume, and loses more by a needless restart. */
-const UNREACHABLE_WITH_DATA_SECONDS = 8;
+const REPLACEABLE: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 2 };
+/** A pod with a claim gains little by a quicker move, which waits for its volume. */
+const WITH_CLAIM: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 8 };
+/** A StatefulSet's pod cannot start elsewhere before its board has fenced itself: evicting it sooner gains nothing. */
+const FENCED: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 60 };
+/** Upstream's, for Jobs, pods without an owner or with one that we do not know, and pods that are bound to their board. */
+const PATIENT: TolerationDefaults = { notReadySeconds: 300, unreachableSeconds: 300 };
 
 /** Adds the two tolerations to pods that have none of their own (plugin/pkg/admission/defaulttolerationseconds). */
 export function defaultTolerationSeconds(given: Partial<TolerationDefaults> = {}): AdmissionPlugin {
@@ -31,9 +35,10 @@ export function defaultTolerationSeconds(given: Partial<TolerationDefaults> = {}
     mutate({ object }) {
       const { spec } = object as Pod;
       if (spec === undefined) return Promise.resolve();
+      const usual = usualSeconds(object as Pod);
       const missing = [
-        [NOT_READY, given.notReadySeconds ?? NOT_READY_SECONDS] as const,
-        [UNREACHABLE, given.unreachableSeconds ?? unreachableSeconds(object as Pod)] as const,
+        [NOT_READY, given.notReadySeconds ?? usual.notReadySeconds] as const,
+        [UNREACHABLE, given.unreachableSeconds ?? usual.unreachableSeconds] as const,
       ].filter(([key]) => !(spec.tolerations ?? []).some((one) => tolerates(one, key)));
       if (missing.length === 0) return Promise.resolve();
       const added = missing.map(([key, tolerationSeconds]): Toleration => ({
@@ -48,11 +53,20 @@ export function defaultTolerationSeconds(given: Partial<TolerationDefaults> = {}
   };
 }
 
-function unreachableSeconds({ metadata, spec }: Pod): number {
-  const hasData =
-    metadata?.ownerReferences?.some(({ kind }) => kind === 'StatefulSet') === true ||
-    spec?.volumes?.some((volume) => volume.persistentVolumeClaim ?? volume.ephemeral) === true;
-  return hasData ? UNREACHABLE_WITH_DATA_SECONDS : UNREACHABLE_SECONDS;
+function usualSeconds(pod: Pod): TolerationDefaults {
+  const kind = controllerRefOf(pod)?.kind;
+  const hasClaim = claimNamesOf(pod).size > 0;
+  if (kind === 'StatefulSet') return hasClaim ? WITH_CLAIM : FENCED;
+  if ((kind !== 'ReplicaSet' && kind !== 'ReplicationController') || isBoundToBoard(pod)) return PATIENT;
+  return hasClaim ? WITH_CLAIM : REPLACEABLE;
+}
+
+/** Whether the pod names its board, or may write to the board's own folders. */
+function isBoundToBoard({ spec }: Pod): boolean {
+  if (spec?.nodeName || spec?.nodeSelector?.['kubernetes.io/hostname'] !== undefined) return true;
+  const folders = (spec?.volumes ?? []).filter(({ hostPath }) => hostPath !== undefined).map(({ name }) => name);
+  const mounts = (spec?.containers ?? []).flatMap(({ volumeMounts }) => volumeMounts ?? []);
+  return mounts.some(({ name, readOnly }) => readOnly !== true && folders.includes(name));
 }
 
 function tolerates({ key, effect }: Toleration, taint: string): boolean {

@@ -61,8 +61,8 @@ export function lostConditions(node: Node, nowMs: number): NodeCondition[] | und
   return [...before.filter(({ type }) => !JUDGED.some((one) => one === type)), ...judged];
 }
 
-const UNREACHABLE = 'node.kubernetes.io/unreachable';
-const NOT_READY = 'node.kubernetes.io/not-ready';
+export const UNREACHABLE = 'node.kubernetes.io/unreachable';
+export const NOT_READY = 'node.kubernetes.io/not-ready';
 
 /** Condition and status that stand for a taint which keeps new pods away (KEP-382). */
 const CONDITION_TAINTS: readonly { readonly type: string; readonly status: string; readonly key: string }[] = [

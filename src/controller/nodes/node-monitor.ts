@@ -85,7 +85,7 @@ export class NodeMonitor {
     const record = this.#watched.get(node.metadata?.name ?? '');
     const askedMs = clock.monotonicMs();
     if (record === undefined || askedMs - record.seenMs < ASK_AFTER_MS) return;
-    const result = await ask(node, probe);
+    const result = await knock(node, probe);
     const isDead = result === 'silent';
     if (isDead && record.deadProbes === 0) record.deadSinceMs = askedMs;
     record.deadProbes = isDead ? record.deadProbes + 1 : 0;
@@ -138,7 +138,8 @@ export class NodeMonitor {
   }
 }
 
-async function ask(node: Node, probe: Probe): Promise<ProbeResult> {
+/** Knocks at the board's kubelet port. */
+export async function knock(node: Node, probe: Probe): Promise<ProbeResult> {
   const address = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
   if (address === undefined) return 'silent';
   const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? KUBELET_PORT;

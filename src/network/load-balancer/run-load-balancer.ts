@@ -12,12 +12,12 @@ import { createNft, type Nft } from '../../host/nft.ts';
 import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
+import { LIFE_PORT, type PeerWatch } from '../peer-watch.ts';
 import { internalAddress } from '../pod-routes.ts';
 import { AddressHolder, type Claim } from './address-holder.ts';
 import { addressTable } from './address-table.ts';
 import { candidates, isExcluded, namesOf, planHolders, type OwnNetwork, type PlannedAddress } from './holder-plan.ts';
 import { MulticastNames } from './multicast-names.ts';
-import { PeerWatch, type PeerWatchOptions } from './peer-watch.ts';
 
 export interface LoadBalancerOptions {
   /** Run by whoever made them; may be shared. */
@@ -33,18 +33,18 @@ export interface LoadBalancerOptions {
   readonly rulesReady: Promise<void>;
   /** Its event `lost` says that another program has flushed the packet filter. */
   readonly rulesLost?: EventTarget;
+  /** Run by whoever made it; may be shared. */
+  readonly peers: PeerWatch;
   readonly recorder: EventRecorder;
   readonly log: Log;
   readonly clock?: Clock;
   readonly links?: NetLinks;
   readonly nft?: Nft;
-  readonly probe?: PeerWatchOptions['probe'];
 }
 
-/** Open on a board that answers for addresses. It says nothing: that it takes connections is what others want to know. */
-const LIFE_PORT = 10_253;
 /** A burst of changes is worked on once. */
 const SETTLE_MS = 50;
+const PART = 'load-balancer';
 const RETRY_MS = 2000;
 const LISTEN_AGAIN_MS = 30_000;
 const SAY_AGAIN_MS = 10 * 60_000;
@@ -72,18 +72,14 @@ class LoadBalancer {
 
   constructor(options: LoadBalancerOptions) {
     this.#options = options;
-    const { device, log, probe, clock = systemClock, links = createNetLinks(), nft = createNft() } = options;
+    const { device, log, clock = systemClock, links = createNetLinks(), nft = createNft() } = options;
     this.#clock = clock;
     this.#said = new LastingEvents(options.recorder, clock);
     this.#names = new MulticastNames({ address: options.nodeAddress, clock, log });
     this.#links = links;
     this.#nft = nft;
     this.#holder = new AddressHolder({ device, links, clock, log });
-    const onChange = (board: string, isAlive: boolean): void => {
-      log.info(isAlive ? 'a board answers again' : 'a board does not answer: its addresses are taken', { board });
-      this.#changed.abort();
-    };
-    this.#peers = new PeerWatch({ port: LIFE_PORT, clock, onChange, ...(probe === undefined ? {} : { probe }) });
+    this.#peers = options.peers;
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -93,6 +89,7 @@ class LoadBalancer {
     const wake = (): void => this.#changed.abort();
     rulesLost?.addEventListener('lost', () => ((this.#closed = undefined), wake()), { signal });
     const stops = [
+      this.#peers.onChange(wake),
       services.onChange((before, now) => {
         if ([before, now].some((one) => one !== undefined && assignedAddresses(one).length > 0)) wake();
       }),
@@ -103,13 +100,7 @@ class LoadBalancer {
         if (this.#assigned().length > 0 && placeOf(before) !== placeOf(now)) wake();
       }),
     ];
-    const parts = [
-      this.#peers,
-      this.#names,
-      recorder,
-      { run: this.#listen.bind(this) },
-      { run: this.#follow.bind(this) },
-    ];
+    const parts = [this.#names, recorder, { run: this.#listen.bind(this) }, { run: this.#follow.bind(this) }];
     await runTogether(parts, signal).finally(() => stops.forEach((stop) => stop()));
   }
 
@@ -139,7 +130,7 @@ class LoadBalancer {
   async #sync(signal: AbortSignal): Promise<void> {
     const { nodes, endpointSlices, device } = this.#options;
     const services = this.#assigned();
-    if (services.length === 0 && this.#closed === undefined) return this.#peers.follow(new Map());
+    if (services.length === 0 && this.#closed === undefined) return this.#peers.follow(new Map(), PART);
     const link = (await this.#links.links(signal)).find(({ name }) => name === device);
     const own: OwnNetwork | undefined = link?.addresses.find(({ prefixLength }) => prefixLength < 32);
     if (own === undefined) throw new Error(`The interface "${device}" has no address`);
@@ -149,22 +140,20 @@ class LoadBalancer {
     const watched = new Set<string>();
     const claims = new Map<string, Claim>();
     for (const planned of plan) claims.set(planned.address, this.#claimOf(planned, watched));
-    this.#peers.follow(new Map(Array.from(watched, (board) => [board, boards.get(board) ?? ''])));
+    this.#peers.follow(new Map(Array.from(watched, (board) => [board, boards.get(board) ?? ''])), PART);
     await this.#holder.claim(claims, signal);
     const held = plan.filter(({ address }) => claims.get(address) === 'hold');
     this.#say(held);
     void this.#names.set(namesOf(held, services), signal);
   }
 
-  /** This board's turn comes when all before it are dead. Only the nearest of those that live has to be looked at. */
+  /** This board's turn comes when all before it are dead. All are looked at, since several may die at once. */
   #claimOf({ boards }: PlannedAddress, watched: Set<string>): Claim {
     const place = boards.indexOf(this.#options.nodeName);
     if (place < 0) return 'yield';
-    for (const board of boards.slice(0, place).toReversed()) {
-      watched.add(board);
-      if (this.#peers.isAlive(board)) return 'yield';
-    }
-    return 'hold';
+    const before = boards.slice(0, place);
+    for (const board of before) watched.add(board);
+    return before.some((board) => this.#peers.isAlive(board)) ? 'yield' : 'hold';
   }
 
   async #close(addresses: readonly string[], signal: AbortSignal): Promise<void> {

@@ -30,8 +30,8 @@ void t.test('a new pod is defaulted and admitted as upstream does it', async (t)
   t.same(
     spec?.tolerations?.map(({ key, tolerationSeconds }) => [key, tolerationSeconds]),
     [
-      ['node.kubernetes.io/not-ready', 30],
-      ['node.kubernetes.io/unreachable', 2],
+      ['node.kubernetes.io/not-ready', 300],
+      ['node.kubernetes.io/unreachable', 300],
     ],
   );
 });

@@ -44,7 +44,7 @@ export async function simulateBoards({ seed, boards: count, seconds }: Course): 
       createJobController,
       createEndpointSliceController,
       createNodeLifecycleController(async (...asked) => probe(...asked)),
-      createTaintEvictionController,
+      createTaintEvictionController(async (...asked) => probe(...asked)),
       createPodGarbageCollector,
     ],
     stop.signal,

@@ -132,6 +132,8 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
     allow('get list patch update watch', 'core', 'pods'),
     allow('patch update', 'core', 'pods/status'),
     allow('delete list', 'core', 'pods'),
+    // Beyond upstream's: replicas are spread again within their disruption budgets.
+    allow('create', 'core', 'pods/eviction'),
     EVENTS,
   ],
   'generic-garbage-collector': [allow('delete get list patch update watch', '*', '*'), EVENTS],

@@ -1,7 +1,8 @@
 import t from 'tap';
-import type { ProbeResult } from '../../../src/wire/tcp-probe.ts';
-import { PeerWatch } from '../../../src/network/load-balancer/peer-watch.ts';
-import { createFakeClock, settle } from '../../fake/clock.ts';
+import type { ProbeResult } from '../../src/wire/tcp-probe.ts';
+import { PeerWatch } from '../../src/network/peer-watch.ts';
+import { silentLog } from '../../src/process/log.ts';
+import { createFakeClock, settle } from '../fake/clock.ts';
 
 /** A board that is looked at, and how many milliseconds it took until it counted as dead or alive. */
 function watch(result: ProbeResult): {
@@ -12,9 +13,9 @@ function watch(result: ProbeResult): {
 } {
   let now = result;
   const clock = createFakeClock();
-  const peers = new PeerWatch({ port: 1, clock, onChange: () => undefined, probe: async () => now });
+  const peers = new PeerWatch({ clock, log: silentLog, probe: async () => now });
   const stop = new AbortController();
-  peers.follow(new Map([['w1', '10.0.0.21']]));
+  peers.follow(new Map([['w1', '10.0.0.21']]), 'test');
   const running = peers.run(stop.signal);
   return {
     answers: (next) => void (now = next),
@@ -68,5 +69,22 @@ void t.test('a look that could not be sent says nothing of the board', async (t)
   const board = watch('unasked');
   await board.pass(3000);
   t.equal(board.isAlive(), true);
+  await board.stop();
+});
+
+void t.test('a board that was back in a moment gets more time before it counts as dead again', async (t) => {
+  const board = watch('answers');
+  const hiccup = async (ms: number): Promise<boolean> => {
+    board.answers('silent');
+    await board.pass(ms);
+    const isAlive = board.isAlive();
+    board.answers('answers');
+    await board.pass(600);
+    return isAlive;
+  };
+  await board.pass(600);
+  t.same([await hiccup(900), await hiccup(900), await hiccup(1800), await hiccup(1800)], [false, true, false, true]);
+  await board.pass(60_000);
+  t.equal(await hiccup(900), false, 'a calm minute later it is quick again');
   await board.stop();
 });

@@ -1,0 +1,20 @@
+import { matchesNodeSelector } from '../../api/node-selector.ts';
+import type { Node, PersistentVolume, Pod } from '../../api/objects.ts';
+import { fitsNode } from '../../api/persistent-volume.ts';
+import { matchesLabels, selectorOfMap } from '../../api/selector.ts';
+
+/** Whether the pod's node selector, its required node affinity and its volumes all allow the board. */
+export function mayRunOn({ spec }: Pod, volumes: readonly PersistentVolume[], { metadata }: Node): boolean {
+  const place = { name: metadata?.name ?? '', labels: metadata?.labels ?? {} };
+  const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  return (
+    matchesLabels(selectorOfMap(spec?.nodeSelector ?? {}), place.labels) &&
+    (required === undefined || matchesNodeSelector(required, place)) &&
+    volumes.every((volume) => fitsNode(volume, place))
+  );
+}
+
+/** Whether a board other than the pod's own could run its replacement. */
+export function canMove(pod: Pod, volumes: readonly PersistentVolume[], nodes: readonly Node[]): boolean {
+  return nodes.some((node) => node.metadata?.name !== pod.spec?.nodeName && mayRunOn(pod, volumes, node));
+}
