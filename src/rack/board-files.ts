@@ -37,6 +37,14 @@ ExecStart=/bin/sh -c 'for dir in /sys/fs/cgroup/*/; do mount -o remount,bind,rw 
 WantedBy=sysinit.target
 `;
 
+/** FUSE and loop devices, for mirrored volumes. All boards share the machine's loop devices, and each takes free ones. */
+const DEVICES = [
+  'c /dev/fuse 0666 - - - 10:229',
+  'c /dev/loop-control 0600 - - - 10:237',
+  ...Array.from({ length: 128 }, (_, minor) => `b /dev/loop${minor} 0600 - - - 7:${minor}`),
+  '',
+].join('\n');
+
 /** Files of a blank board: a name, an address, a key to log in with; nothing of Bramble, which Ansible brings. */
 export function boardFiles(layout: Layout, board: Board, identity: OwnIdentity & CommonIdentity): BoardFile[] {
   const file = (path: string, text: string, mode = 0o644): BoardFile => ({ path, text, mode });
@@ -53,6 +61,7 @@ export function boardFiles(layout: Layout, board: Board, identity: OwnIdentity &
     file('root/.ssh/authorized_keys', identity.authorizedKey, 0o600),
     // Kept over a pulled plug, so that what a board said before can be read after.
     file('etc/systemd/journald.conf.d/10-rack.conf', '[Journal]\nStorage=persistent\nSystemMaxUse=64M\n'),
+    file('etc/tmpfiles.d/10-rack.conf', DEVICES),
     file('etc/systemd/system/bramble-rack-cgroups.service', CGROUPS_UNIT),
     {
       path: 'etc/systemd/system/sysinit.target.wants/bramble-rack-cgroups.service',

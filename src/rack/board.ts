@@ -12,6 +12,7 @@ import { makeBoardCgroups, removeCgroups, repeatCapInside } from './cgroup.ts';
 import { cutBoardLink, removeBoardLink, SWITCH_NAMESPACE } from './host-network.ts';
 import { killProcess } from './kill-process.ts';
 import type { Board, Layout } from './layout.ts';
+import { endMirroredVolumes } from './mirrored-volumes.ts';
 import { Patience } from './patience.ts';
 import { RackError } from './rack-error.ts';
 import { boardPaths } from './rack-paths.ts';
@@ -108,6 +109,7 @@ export async function pullBoard(paths: RackPaths, name: string, signal: AbortSig
   // A board without power says nothing more. A killed process does: its kernel ends each connection, and whoever speaks to
   // it knows at once.
   await cutBoardLink(name, signal);
+  await endMirroredVolumes(dir);
   const startMs = performance.now();
   for (;;) {
     const { init, nspawn, keepers } = findBoardProcesses(await readProcessTable(), dir);

@@ -9,6 +9,7 @@ bramble_packages:
   - iproute2
   - iputils-arping # announces the floating address
   - nftables
+  - qemu-utils # its storage daemon carries the bytes of mirrored volumes
   - quota # holds volumes to their size, where a disk counts projects
   - restic # copies volumes and the store
   - runc
