@@ -1,10 +1,12 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
 import { StatusError } from '../api/status.ts';
-import { type AnswerBody, byteLengthOf, bytesOf, CHUNK_BYTES, chunksOf, gzipped } from './answer-body.ts';
+import { type AnswerBody, CHUNK_BYTES, chunksOf, isLong, type LongBody } from './answer-body.ts';
 import type { AuditRecord } from './audit/auditor.ts';
 import { ANONYMOUS, type UserInfo } from './authentication/authenticator.ts';
+import { nextTurn } from './next-turn.ts';
 import { readBody } from './read-body.ts';
 import { pathOf } from './request-form.ts';
 
@@ -12,6 +14,7 @@ import { pathOf } from './request-form.ts';
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 /** Answers below this are sent as they are: upstream's threshold. */
 const GZIP_BYTES_MIN = 128 * 1024;
+const GZIP = { level: 1, chunkSize: CHUNK_BYTES };
 /** How long the rest of a body is still taken after the answer (net/http's rstAvoidanceDelay). */
 const DISCARD_MS = 500;
 /** Longest text of all warnings in the headers (apimachinery's limit for all Warning headers of an answer). */
@@ -39,7 +42,9 @@ export class Exchange {
   /** Present: this request is written into the audit log. */
   audit: AuditRecord | undefined;
   /** Present: whole bodies are kept here, for the audit log. */
-  bodies: { request?: Buffer; response?: Buffer } | undefined;
+  bodies: { readonly hasResponse: boolean; request?: Buffer; response?: Buffer } | undefined;
+  /** Bytes that a long answer keeps in memory until its client has taken it; 0 for a short one. */
+  weight = 0;
   readonly #warnings = new Set<string>();
   readonly #abort: AbortController;
 
@@ -79,39 +84,41 @@ export class Exchange {
     if (whole === undefined)
       throw new StatusError('RequestEntityTooLarge', `Request entity too large: limit is ${bytesMax}`);
     if (this.bodies !== undefined) this.bodies.request = whole;
+    if (whole.length > CHUNK_BYTES) await nextTurn(); // many may have come in one turn, and each takes its time
     return whole;
   }
 
   /** Sends the whole answer, compressed when it is big and the client takes it. Nothing is sent to a client that is gone. */
   async send(code: number, contentType: string, body: AnswerBody, headers: OutgoingHttpHeaders = {}): Promise<void> {
-    let sent = typeof body === 'string' ? Buffer.from(body) : body;
-    let length = byteLengthOf(sent);
-    if (this.bodies !== undefined) this.bodies.response = bytesOf(sent);
     const all: OutgoingHttpHeaders = { 'cache-control': 'no-cache, private', 'content-type': contentType, ...headers };
-    if (
-      all['content-encoding'] === undefined &&
-      length > GZIP_BYTES_MIN &&
-      /\bgzip\b/.test(this.headers['accept-encoding']?.toString() ?? '')
-    ) {
-      sent = await gzipped(sent);
-      ({ length } = sent);
-      all['content-encoding'] = 'gzip';
-      all['vary'] = 'Accept-Encoding';
-    }
-    all['content-length'] = length;
+    const sent = typeof body === 'string' ? Buffer.from(body) : body;
+    if (!isLong(sent) && this.bodies !== undefined) this.bodies.response = sent;
+    if (isLong(sent) || sent.length > CHUNK_BYTES) return this.#sendInChunks(code, sent, all);
+    all['content-length'] = sent.length;
     this.writeHead(code, all);
     const { response } = this;
-    if (this.method !== 'HEAD' && length > CHUNK_BYTES) {
-      this.flushHead(); // the answer has begun, though nothing is written before the next turn
-      // The rest is sent as the client takes it; UnsentAnswers limits how much may wait.
-      pipeline(chunksOf(sent), response as ServerResponse).catch(() => undefined);
-      return;
-    }
     if (this.method !== 'HEAD' && 'stream' in response && !response.headersSent)
-      return endAtOnce(response, bytesOf(sent));
-    if (this.method !== 'HEAD') (response as ServerResponse).write(bytesOf(sent));
+      return endAtOnce(response, sent);
+    if (this.method !== 'HEAD') (response as ServerResponse).write(sent);
     if (this.request.httpVersionMajor === 1 && !this.request.complete) await this.#discardRest();
     response.end();
+  }
+
+  /** The answer goes on after this returns, as the client takes it; UnsentAnswers limits how much may wait. */
+  #sendInChunks(code: number, body: Buffer | LongBody, headers: OutgoingHttpHeaders): void {
+    const { pieces, weight } = isLong(body) ? body : { pieces: [body], weight: body.length };
+    const takesGzip = /\bgzip\b/.test(this.headers['accept-encoding']?.toString() ?? '');
+    const compresses = takesGzip && weight > GZIP_BYTES_MIN && headers['content-encoding'] === undefined;
+    const length = isLong(body) ? {} : { 'content-length': weight };
+    this.writeHead(code, { ...headers, ...(compresses ? { 'content-encoding': 'gzip', vary: 'Accept-Encoding' } : length) });
+    const response = this.response as ServerResponse;
+    if (this.method === 'HEAD' || response.destroyed) return void response.end();
+    this.weight = weight;
+    this.flushHead();
+    const chunks = Symbol.iterator in pieces ? chunksOf(pieces) : pieces;
+    // A failure destroys the response, so that the client cannot take half a list for a whole one.
+    const sending = compresses ? pipeline(chunks, createGzip(GZIP), response) : pipeline(chunks, response);
+    sending.catch(() => undefined);
   }
 
   /** A connection closed over bytes that nobody read is reset, and the answer lost with it: Go's server waits so, too. */

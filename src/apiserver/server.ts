@@ -176,7 +176,7 @@ class ApiListener {
     const peer = peerOf(this.#peers.get(socket), socket);
     await endOfTurn();
     await this.#options.pipeline.handle(exchange, peer, transport);
-    this.#unsent.add(response);
+    this.#unsent.add(response, exchange.weight);
     if (upgrade !== undefined && !response.headersSent) upgrade.socket.destroySoon();
     this.#underWay -= 1;
     done();

@@ -13,9 +13,9 @@ export class UnsentAnswers {
     this.#bytesMax = bytesMax;
   }
 
-  /** To be called when nothing will be added to the answer any more. */
-  add(response: HttpResponse): void {
-    const bytes = Number(response.getHeader('content-length') ?? 0);
+  /** To be called when nothing will be added to the answer any more. @param weight of an answer without a length */
+  add(response: HttpResponse, weight: number): void {
+    const bytes = Number(response.getHeader('content-length') ?? weight);
     if (bytes === 0 || response.writableFinished || response.destroyed) return;
     this.#answers.set(response, bytes);
     this.#bytes += bytes;

@@ -1,3 +1,5 @@
+import { isUtf8 } from 'node:buffer';
+
 /** Bytes that are not the message they were taken for. */
 export class ProtobufError extends Error {
   override readonly name = 'ProtobufError';
@@ -13,6 +15,17 @@ export class ProtobufReader {
     this.buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.position = 0;
     this.end = this.buffer.length;
+  }
+
+  get isAtEnd(): boolean {
+    return this.position >= this.end;
+  }
+
+  /** The next field's number and wire type. */
+  tag(): { id: number; wireType: number } {
+    const tag = this.uint32();
+    if (tag < 8) throw new ProtobufError(`illegal tag ${tag}`);
+    return { id: tag >>> 3, wireType: tag & 7 };
   }
 
   /** A varint cut to 32 bits, unsigned: tags, lengths, uint32. */
@@ -33,7 +46,8 @@ export class ProtobufReader {
   }
 
   bool(): boolean {
-    return this.bigint64() !== 0n;
+    const { low, high } = this.#words();
+    return low !== 0 || high !== 0;
   }
 
   /** A signed 64-bit varint as number. @throws ProtobufError beyond 2^53 */
@@ -94,6 +108,16 @@ export class ProtobufReader {
     const length = this.uint32();
     const start = this.#take(length);
     return this.buffer.toString('utf8', start, start + length);
+  }
+
+  /** @throws ProtobufError when the bytes are no UTF-8 */
+  validString(): string {
+    const length = this.uint32();
+    const start = this.#take(length);
+    const text = this.buffer.toString('utf8', start, start + length);
+    if (text.includes('\ufffd') && !isUtf8(this.buffer.subarray(start, start + length)))
+      throw new ProtobufError('string field contains invalid UTF-8');
+    return text;
   }
 
   /** Passes over a field that the table does not know. */

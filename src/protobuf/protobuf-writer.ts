@@ -87,11 +87,48 @@ export class ProtobufWriter {
 
   /** Text as UTF-8 with its length in front. */
   string(value: string): void {
+    if (value.length <= SHORT_TEXT_LENGTH && this.#ascii(value)) return this.uint32(value.length);
     const size = Buffer.byteLength(value);
     this.#reserve(size);
     this.#position -= size;
     this.#buffer.write(value, this.#position, size, 'utf8');
     this.uint32(size);
+  }
+
+  integerField(id: number, value: number | bigint): void {
+    if (typeof value === 'number') this.int64(value);
+    else this.bigint64(value);
+    this.uint32(id * 8);
+  }
+
+  stringField(id: number, value: string): void {
+    this.string(value);
+    this.uint32(id * 8 + 2);
+  }
+
+  /** The tag and length that precede a field's bytes. */
+  fieldHead(id: number, length: number): void {
+    this.uint32(length);
+    this.uint32(id * 8 + 2);
+  }
+
+  /** Makes a field of all that was written since `written` was `mark`. */
+  endMessage(id: number, mark: number): void {
+    this.fieldHead(id, this.written - mark);
+  }
+
+  /** Writes a text that is all ASCII; false, with nothing written, for any other. */
+  #ascii(value: string): boolean {
+    this.#reserve(value.length);
+    const buffer = this.#buffer;
+    const start = this.#position - value.length;
+    for (let i = 0; i < value.length; i += 1) {
+      const code = value.charCodeAt(i);
+      if (code > 0x7f) return false;
+      buffer[start + i] = code;
+    }
+    this.#position = start;
+    return true;
   }
 
   /** A varint of 64 bits, of which the upper are not all zero, or the lower are more than 28. */
@@ -124,6 +161,8 @@ export class ProtobufWriter {
 }
 
 const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
+/** Up to this length a loop is quicker than the two calls into Node's native code. */
+const SHORT_TEXT_LENGTH = 32;
 const INITIAL_BYTES = 4096;
 /** A larger buffer is given back after use: one long list must not pin its memory for good. */
 const KEEP_BYTES = 1 << 20;

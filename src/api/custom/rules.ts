@@ -8,8 +8,8 @@ import { type Before, fieldBefore, itemsBefore } from './before.ts';
 import { isFields, type Fields, type JsonSchema, type ValidationRule } from './json-schema.ts';
 import { compileRules, type Rule } from './rule.ts';
 
-/** What all rules may cost together on one object (apiserver pkg/apis/cel/config.go). */
-const BUDGET = 10_000_000;
+/** The cost of all rules on one object. Upstream allows five times as much, which here would stop all requests for a second. */
+const BUDGET = 2_000_000;
 const MESSAGE_MAX = 5 * 1024;
 const SPENT = 'running out of cost budget, no further validation rules will be run';
 

@@ -1,50 +1,26 @@
+import { ProtobufError, ProtobufReader } from '../../protobuf/protobuf-reader.ts';
+import { beyondLimits, OBJECT_LIMITS, tooManyValues } from '../json-limits.ts';
 import type { FieldShape, ObjectShape, Shapes } from '../schema/shape.ts';
 import type { FieldNumbers, WireField } from './field-numbers.ts';
-import { SCHEMA, SCHEMA_FIELDS } from './decode-schemas.ts';
-import { decodeText, WireError, WireReader } from './wire-reader.ts';
+import { SCHEMA, SCHEMA_FIELDS, SUBRESOURCES } from './decode-schemas.ts';
 
-/** `k8s\0`, in front of every object in protobuf (runtime/serializer/protobuf). */
-export const PROTOBUF_PREFIX: readonly number[] = [0x6b, 0x38, 0x73, 0x00];
-/** Schemas nest less deep; a hostile message must not exhaust the stack. */
-const DEPTH_MAX = 64;
+/** A message of a schema is two levels of JSON at most; a hostile message must not exhaust the stack. */
+const DEPTH_MAX = OBJECT_LIMITS.depthMax / 2 - 5;
+/** The years 0000 to 9999, which are all that JSON can say, in seconds. */
+const SECONDS_MIN = -62_167_219_200;
+const SECONDS_MAX = 253_402_300_799;
+/** Wire types of fields that are not bytes with a length. */
+const WIRE_TYPES: Partial<Record<FieldShape['type'], number>> = { boolean: 0, int32: 0, int64: 0, number: 1 };
 
 type Fields = Record<string, unknown>;
-
-/** runtime.Unknown: an object's type and its bytes. */
-export interface Envelope {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly raw: Uint8Array;
-}
-
-/** @throws WireError */
-export function decodeEnvelope(bytes: Uint8Array): Envelope {
-  if (PROTOBUF_PREFIX.some((byte, i) => bytes[i] !== byte))
-    throw new WireError('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]');
-  let apiVersion = '';
-  let kind = '';
-  let raw: Uint8Array = new Uint8Array();
-  const reader = new WireReader(bytes.subarray(PROTOBUF_PREFIX.length));
-  while (!reader.isAtEnd) {
-    const { id, wireType } = reader.tag();
-    if (id === 1 && wireType === 2) {
-      const type = new WireReader(reader.bytes());
-      while (!type.isAtEnd) {
-        const inner = type.tag();
-        if (inner.id === 1 && inner.wireType === 2) apiVersion = type.text();
-        else if (inner.id === 2 && inner.wireType === 2) kind = type.text();
-        else type.skip(inner.wireType);
-      }
-    } else if (id === 2 && wireType === 2) raw = reader.bytes();
-    else reader.skip(wireType);
-  }
-  return { apiVersion, kind, raw };
-}
 
 /** Reads objects of the kinds whose field numbers are known. */
 export class ObjectDecoder {
   readonly #numbers: FieldNumbers;
   readonly #shapes: Shapes;
+  /** Values and list items of the object that is being read. */
+  #values = 0;
+  #items = 0;
 
   constructor(numbers: FieldNumbers, shapes: Shapes) {
     this.#numbers = numbers;
@@ -53,12 +29,13 @@ export class ObjectDecoder {
 
   /**
    * The object as it would stand in JSON. Zero values that Go always sends, though nobody set them, are left out.
-   * @throws WireError
+   * @throws ProtobufError
    */
   decode(definition: string, bytes: Uint8Array): Fields {
     const shape = this.#shapes.get(definition);
-    if (shape === undefined) throw new WireError(`${definition} has no protobuf form`);
+    if (shape === undefined) throw new ProtobufError(`${definition} has no protobuf form`);
     const object: Fields = {};
+    [this.#values, this.#items] = [0, 0];
     this.#message(object, { definition, shape, depth: 0 }, bytes);
     return object;
   }
@@ -69,9 +46,9 @@ export class ObjectDecoder {
     bytes: Uint8Array,
   ): void {
     const fields = this.#numbers.get(definition);
-    if (fields === undefined) throw new WireError(`${definition} has no protobuf form`);
-    if (depth > DEPTH_MAX) throw new WireError('nested too deep');
-    const reader = new WireReader(bytes);
+    if (fields === undefined) throw new ProtobufError(`${definition} has no protobuf form`);
+    if (depth > DEPTH_MAX) throw new ProtobufError('nested too deep');
+    const reader = new ProtobufReader(bytes);
     while (!reader.isAtEnd) {
       const { id, wireType } = reader.tag();
       const field = fields.get(id);
@@ -82,9 +59,13 @@ export class ObjectDecoder {
       }
       const readSchemas = definition === SCHEMA && wireType === 2 ? SCHEMA_FIELDS.get(field?.name ?? '') : undefined;
       if (field !== undefined && readSchemas !== undefined) {
-        readSchemas(target, field.name, reader.bytes(), (inner) => this.#object(SCHEMA, inner, depth));
+        readSchemas(target, field.name, reader.bytes(), (inner) => {
+ this.#count();
+ return this.#object(SCHEMA, inner, depth);
+});
         continue;
       }
+      if (definition === SUBRESOURCES && field?.name === 'status') target['status'] = {};
       const known = field === undefined ? undefined : shape.fields.get(field.name)?.shape;
       if (field === undefined || known === undefined) reader.skip(wireType);
       else this.#field(target, field, { shape: known, wireType, depth }, reader);
@@ -95,30 +76,36 @@ export class ObjectDecoder {
     target: Fields,
     field: WireField,
     { shape, wireType, depth }: { readonly shape: FieldShape; readonly wireType: number; readonly depth: number },
-    reader: WireReader,
+    reader: ProtobufReader,
   ): void {
     const { name, keepsZero } = field;
     if (shape.type === 'array') {
       const list = (target[name] ??= []) as unknown[];
+      if (shape.items.type === 'object') this.#items += 1;
+      this.#count();
       list.push(this.#value(shape.items, wireType, reader, depth));
       return;
     }
     if (shape.type === 'map') {
       const map = (target[name] ??= {}) as Fields;
+      if (wireType !== 2) throw wrongType(wireType);
+      this.#count();
       this.#entry(map, shape.values, reader, depth);
       return;
     }
     const value = this.#value(shape, wireType, reader, depth);
-    if (keepsZero ? value !== null : !isZero(value)) target[name] = value;
+    if (!(keepsZero ? value !== null : !isZero(value))) return;
+    this.#count();
+    target[name] = value;
   }
 
-  #entry(map: Fields, shape: FieldShape, reader: WireReader, depth: number): void {
-    const entry = new WireReader(reader.bytes());
+  #entry(map: Fields, shape: FieldShape, reader: ProtobufReader, depth: number): void {
+    const entry = new ProtobufReader(reader.bytes());
     let key = '';
     let value: unknown;
     while (!entry.isAtEnd) {
       const { id, wireType } = entry.tag();
-      if (id === 1 && wireType === 2) key = entry.text();
+      if (id === 1 && wireType === 2) key = entry.validString();
       else if (id === 2 && shape.type === 'array') value = this.#listValue(shape.items, entry, depth);
       else if (id === 2) value = this.#value(shape, wireType, entry, depth);
       else entry.skip(wireType);
@@ -128,38 +115,47 @@ export class ObjectDecoder {
   }
 
   /** A list as a map's value is a message of its own, whose first field repeats: ExtraValue of users' `extra`. */
-  #listValue(items: FieldShape, reader: WireReader, depth: number): unknown[] {
+  #listValue(items: FieldShape, reader: ProtobufReader, depth: number): unknown[] {
     const list: unknown[] = [];
-    const inner = new WireReader(reader.bytes());
+    const inner = new ProtobufReader(reader.bytes());
     while (!inner.isAtEnd) {
       const { id, wireType } = inner.tag();
+      this.#count();
       if (id === 1) list.push(this.#value(items, wireType, inner, depth));
       else inner.skip(wireType);
     }
     return list;
   }
 
-  #value(shape: FieldShape, wireType: number, reader: WireReader, depth: number): unknown {
+  #value(shape: FieldShape, wireType: number, reader: ProtobufReader, depth: number): unknown {
+    if (wireType !== (WIRE_TYPES[shape.type] ?? 2) && !(shape.type === 'string' && wireType === 0)) throw wrongType(wireType);
     switch (shape.type) {
       case 'boolean':
-        return reader.varint() !== 0n;
+        return reader.bool();
       case 'int32':
       case 'int64':
-        return reader.integer();
+        return reader.int64();
       case 'number':
         return reader.double();
       case 'string':
-        return wireType === 0 ? String(reader.integer()) : reader.text();
+        return wireType === 0 ? String(reader.int64()) : reader.validString();
       case 'bytes':
-        return toBase64(reader.bytes());
+        return reader.bytes().toString('base64');
       case 'object':
         return this.#object(shape.definition, reader.bytes(), depth);
       case 'array':
       case 'map':
-        throw new WireError('a list of lists has no protobuf form');
+        throw new ProtobufError('a list of lists has no protobuf form');
       default:
         return special(shape.type, reader.bytes());
     }
+  }
+
+  /** Counts one more value. @throws ProtobufError beyond the limits of an object */
+  #count(): void {
+    this.#values += 1;
+    const why = tooManyValues(this.#values, this.#items);
+    if (why !== null) throw new ProtobufError(why);
   }
 
   #object(definition: string, bytes: Uint8Array, depth: number): Fields {
@@ -173,31 +169,33 @@ export class ObjectDecoder {
 /** Types that are messages on the wire and something simpler in JSON. */
 function special(type: 'quantity' | 'int-or-string' | 'time' | 'micro-time' | 'any', bytes: Uint8Array): unknown {
   const numbers = new Map<number, number>();
-  const texts = new Map<number, Uint8Array>();
-  const reader = new WireReader(bytes);
+  const texts = new Map<number, string>();
+  const reader = new ProtobufReader(bytes);
   while (!reader.isAtEnd) {
     const { id, wireType } = reader.tag();
-    if (wireType === 0) numbers.set(id, reader.integer());
-    else if (wireType === 2) texts.set(id, reader.bytes());
+    if (wireType === 0) numbers.set(id, reader.int64());
+    else if (wireType === 2) texts.set(id, reader.validString());
     else reader.skip(wireType);
   }
-  const text = (id: number): string => decodeText(texts.get(id) ?? new Uint8Array());
+  const text = (id: number): string => texts.get(id) ?? '';
   switch (type) {
     case 'quantity':
       return text(1);
     case 'int-or-string':
       return (numbers.get(1) ?? 0) === 1 ? text(3) : (numbers.get(2) ?? 0);
     case 'any':
-      return texts.size === 0 || text(1) === '' ? null : (JSON.parse(text(1)) as unknown);
+      return text(1) === '' ? null : parseJson(text(1));
     default:
       return numbers.size === 0 ? null : timeText(numbers, type === 'micro-time');
   }
 }
 
 function timeText(numbers: ReadonlyMap<number, number>, isMicro: boolean): string {
-  const seconds = new Date((numbers.get(1) ?? 0) * 1000).toISOString().slice(0, 19);
+  const [unix = 0, nanos = 0] = [numbers.get(1), numbers.get(2)];
+  if (unix < SECONDS_MIN || unix > SECONDS_MAX || nanos < 0 || nanos >= 1e9) throw new ProtobufError('time out of range');
+  const seconds = new Date(unix * 1000).toISOString().slice(0, 19);
   if (!isMicro) return `${seconds}Z`;
-  const micros = Math.floor((numbers.get(2) ?? 0) / 1000);
+  const micros = Math.floor(nanos / 1000);
   return `${seconds}.${String(micros).padStart(6, '0')}Z`;
 }
 
@@ -206,8 +204,16 @@ function isZero(value: unknown): boolean {
   return typeof value === 'object' && Object.keys(value).length === 0;
 }
 
-function toBase64(bytes: Uint8Array): string {
-  let binary = '';
-  for (const byte of bytes) binary += String.fromCharCode(byte);
-  return btoa(binary);
+function parseJson(text: string): unknown {
+  const beyond = beyondLimits(text);
+  if (beyond !== null) throw new ProtobufError(beyond);
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new ProtobufError('a field that holds JSON is malformed', { cause: error });
+  }
+}
+
+function wrongType(wireType: number): ProtobufError {
+  return new ProtobufError(`wrong wireType = ${wireType}`);
 }

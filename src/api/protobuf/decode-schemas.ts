@@ -1,9 +1,12 @@
-import { WireReader } from './wire-reader.ts';
+import { ProtobufReader } from '../../protobuf/protobuf-reader.ts';
 
 type Fields = Record<string, unknown>;
 
 /** The definition whose messages hold messages of their own kind, which the published schemas do not say. */
 export const SCHEMA = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps';
+
+/** The definition whose `status` is a message without fields; the published schemas call it any JSON. */
+export const SUBRESOURCES = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceSubresources';
 
 type Reading = (target: Fields, name: string, bytes: Uint8Array, decode: (bytes: Uint8Array) => Fields) => void;
 
@@ -13,12 +16,12 @@ const list: Reading = (target, name, bytes, decode) => {
 };
 
 const map: Reading = (target, name, bytes, decode) => {
-  const entry = new WireReader(bytes);
+  const entry = new ProtobufReader(bytes);
   let key = '';
   let value: Fields = {};
   while (!entry.isAtEnd) {
     const { id, wireType } = entry.tag();
-    if (id === 1 && wireType === 2) key = entry.text();
+    if (id === 1 && wireType === 2) key = entry.validString();
     else if (id === 2 && wireType === 2) value = decode(entry.bytes());
     else entry.skip(wireType);
   }
@@ -33,10 +36,10 @@ const map: Reading = (target, name, bytes, decode) => {
 
 /** A schema or something else: whether there may be any value (`allows=1 schema=2`). */
 const schemaOrBoolean: Reading = (target, name, bytes, decode) => {
-  const reader = new WireReader(bytes);
+  const reader = new ProtobufReader(bytes);
   while (!reader.isAtEnd) {
     const { id, wireType } = reader.tag();
-    if (id === 1 && wireType === 0) target[name] = reader.varint() !== 0n;
+    if (id === 1 && wireType === 0) target[name] = reader.bool();
     else if (id === 2 && wireType === 2) target[name] = decode(reader.bytes());
     else reader.skip(wireType);
   }
@@ -44,7 +47,7 @@ const schemaOrBoolean: Reading = (target, name, bytes, decode) => {
 
 /** A schema or several (`schema=1 jSONSchemas=2`). */
 const schemaOrList: Reading = (target, name, bytes, decode) => {
-  const reader = new WireReader(bytes);
+  const reader = new ProtobufReader(bytes);
   while (!reader.isAtEnd) {
     const { id, wireType } = reader.tag();
     if (id === 1 && wireType === 2) target[name] = decode(reader.bytes());

@@ -1,129 +1,155 @@
+import { ProtobufWriter } from '../../protobuf/protobuf-writer.ts';
 import type { FieldShape, Shapes } from '../schema/shape.ts';
-import { PROTOBUF_PREFIX } from './decode-object.ts';
-import { SCHEMA } from './decode-schemas.ts';
+import { SCHEMA, SUBRESOURCES } from './decode-schemas.ts';
 import { SCHEMA_WRITERS } from './encode-schemas.ts';
-import type { FieldNumbers, WireFields } from './field-numbers.ts';
-import { WireWriter } from './wire-writer.ts';
+import type { FieldNumbers } from './field-numbers.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Writes objects of the kinds whose field numbers are known: the other way of ObjectDecoder. */
+/** Writes one field of a message if the object has it. */
+type Step = (object: Fields) => void;
+
+/**
+ * Writes objects of the kinds whose field numbers are known: the inverse of ObjectDecoder. ProtobufWriter goes from the last
+ * byte to the first, so fields, items and entries are visited in reverse.
+ */
 export class ObjectEncoder {
   readonly #numbers: FieldNumbers;
   readonly #shapes: Shapes;
+  readonly #writer = new ProtobufWriter();
+  readonly #plans = new Map<string, readonly Step[]>();
 
   constructor(numbers: FieldNumbers, shapes: Shapes) {
     this.#numbers = numbers;
     this.#shapes = shapes;
   }
 
-  /** Undefined for what has no protobuf form. @param object as it stands in JSON, with its apiVersion and kind */
-  encode(definition: string, object: Fields): Uint8Array | undefined {
-    if (this.#numbers.get(definition) === undefined) return undefined;
-    return envelope(object, (raw) => this.#message(raw, definition, object));
+  /** False for custom kinds. */
+  hasForm(definition: string): boolean {
+    return this.#numbers.get(definition) !== undefined;
   }
 
-  #message(writer: WireWriter, definition: string, object: Fields): void {
-    this.#fields(writer, definition, this.#numbers.get(definition), object);
+  /** The message without its envelope. @param object as it stands in JSON */
+  encode(definition: string, object: Fields): Buffer {
+    this.#writer.reset();
+    this.#fields(definition, object);
+    return this.#writer.finish(0);
   }
 
-  /** @param definition whose fields the object has; an embedded message's stand among them */
-  #fields(writer: WireWriter, definition: string, numbers: WireFields | undefined, object: Fields): void {
-    const shape = this.#shapes.get(definition);
-    for (const [id, { name, isEmbedded }] of numbers ?? []) {
-      if (isEmbedded) {
-        const inner = this.#numbers.get(`${definition.slice(0, definition.lastIndexOf('.'))}.${name}`);
-        const isThere = [...(inner ?? [])].some(([, field]) => field.isEmbedded || object[field.name] !== undefined);
-        if (isThere) writer.message(id, (message) => this.#fields(message, definition, inner, object));
-        continue;
-      }
-      const value = object[name];
-      if (value === undefined || value === null) continue;
-      const writeSchemas = definition === SCHEMA ? SCHEMA_WRITERS.get(name) : undefined;
-      const known = shape?.fields.get(name)?.shape;
-      if (writeSchemas !== undefined)
-        writeSchemas(writer, id, value, (message, schema) => this.#message(message, SCHEMA, schema));
-      else if (known?.type === 'array')
-        for (const item of value as unknown[]) this.#value(writer, id, known.items, item);
-      else if (known?.type === 'map') this.#entries(writer, id, known.values, value as Fields);
-      else if (known !== undefined) this.#value(writer, id, known, value);
+  #fields(definition: string, object: Fields): void {
+    let plan = this.#plans.get(definition);
+    if (plan === undefined) this.#plans.set(definition, (plan = this.#plan(definition, definition)));
+    for (const step of plan) step(object);
+  }
+
+  /** @param message the definition itself, or a message embedded in it, whose fields stand among its own in JSON */
+  #plan(definition: string, message: string): Step[] {
+    const steps = [...(this.#numbers.get(message) ?? [])].map(([id, { name, isEmbedded }]): Step | undefined => {
+      if (isEmbedded) return this.#embedded(id, definition, `${message.slice(0, message.lastIndexOf('.'))}.${name}`);
+      const write = this.#writerOf(id, definition, name);
+      if (write === undefined) return undefined;
+      return (object) => {
+        const value = object[name];
+        if (value !== undefined && value !== null) write(value);
+      };
+    });
+    return steps.filter((step) => step !== undefined).toReversed();
+  }
+
+  #embedded(id: number, definition: string, message: string): Step {
+    const plan = this.#plan(definition, message);
+    return (object) => {
+      const mark = this.#writer.written;
+      for (const step of plan) step(object);
+      if (this.#writer.written > mark) this.#writer.endMessage(id, mark);
+    };
+  }
+
+  #writerOf(id: number, definition: string, name: string): ((value: unknown) => void) | undefined {
+    const writeSchemas = definition === SCHEMA ? SCHEMA_WRITERS.get(name) : undefined;
+    if (writeSchemas !== undefined)
+      return (value) => writeSchemas(this.#writer, id, value, (schema) => this.#fields(SCHEMA, schema));
+    if (definition === SUBRESOURCES && name === 'status') return () => this.#writer.fieldHead(id, 0);
+    const shape = this.#shapes.get(definition)?.fields.get(name)?.shape;
+    if (shape === undefined) return undefined;
+    if (shape.type === 'array') return (value) => this.#items(id, shape.items, value as unknown[]);
+    if (shape.type === 'map') return (value) => this.#entries(id, shape.values, value as Fields);
+    return (value) => this.#value(id, shape, value);
+  }
+
+  #items(id: number, shape: FieldShape, items: readonly unknown[]): void {
+    for (let i = items.length - 1; i >= 0; i -= 1) this.#value(id, shape, items[i] ?? null);
+  }
+
+  #entries(id: number, shape: FieldShape, map: Fields): void {
+    const writer = this.#writer;
+    for (const key of Object.keys(map).toReversed()) {
+      const mark = writer.written;
+      this.#value(2, shape, map[key] ?? null);
+      writer.stringField(1, key);
+      writer.endMessage(id, mark);
     }
   }
 
-  #entries(writer: WireWriter, id: number, shape: FieldShape, map: Fields): void {
-    for (const [key, value] of Object.entries(map))
-      writer.message(id, (entry) => {
-        entry.text(1, key);
-        if (shape.type !== 'array') return this.#value(entry, 2, shape, value);
-        // A list as a map's value is a message of its own: ExtraValue of users' `extra`.
-        return entry.message(2, (list) => {
-          for (const item of value as unknown[]) this.#value(list, 1, shape.items, item);
-        });
-      });
-  }
-
-  #value(writer: WireWriter, id: number, shape: FieldShape, value: unknown): void {
+  /** A null in a list or map is written as the zero value, which is how Go reads it from JSON. */
+  #value(id: number, shape: FieldShape, value: unknown): void {
+    const writer = this.#writer;
     switch (shape.type) {
       case 'boolean':
-        return writer.integer(id, value === true ? 1 : 0);
+        return writer.integerField(id, value === true ? 1 : 0);
       case 'int32':
       case 'int64':
-        return writer.integer(id, Number(value));
+        return writer.integerField(id, integerOf(value));
       case 'number':
-        return writer.double(id, Number(value));
+        writer.double(Number(value));
+        return writer.uint32(id * 8 + 1);
       case 'string':
-        return writer.text(id, String(value));
+        return writer.stringField(id, textOf(value));
       case 'bytes':
-        return writer.bytes(id, fromBase64(String(value)));
-      case 'object':
-        return writer.message(id, (message) => this.#message(message, shape.definition, value as Fields));
-      case 'array':
-      case 'map':
-        return undefined; // a list of lists has no protobuf form
-      default:
-        return writer.message(id, (message) => special(message, shape.type, value));
+        writer.bytes(Buffer.from(textOf(value), 'base64'));
+        return writer.uint32(id * 8 + 2);
+      default: {
+        const mark = writer.written;
+        if (value !== null) this.#content(shape, value);
+        return writer.endMessage(id, mark);
+      }
     }
+  }
+
+  /** The fields of a value that is a message on the wire. */
+  #content(shape: FieldShape, value: unknown): void {
+    const writer = this.#writer;
+    if (shape.type === 'object') this.#fields(shape.definition, value as Fields);
+    // A list as a map's value is a message of its own: ExtraValue of users' `extra`.
+    else if (shape.type === 'array') this.#items(1, shape.items, value as unknown[]);
+    else if (shape.type === 'quantity') writer.stringField(1, textOf(value));
+    else if (shape.type === 'any') writer.stringField(1, JSON.stringify(value));
+    else if (shape.type === 'int-or-string') {
+      writer.stringField(3, typeof value === 'string' ? value : '');
+      writer.integerField(2, typeof value === 'string' ? 0 : integerOf(value));
+      writer.integerField(1, typeof value === 'string' ? 1 : 0);
+    } else writeTime(writer, textOf(value), shape.type === 'micro-time');
   }
 }
 
-/** An object's type and its bytes (runtime.Unknown), as Kubernetes' clients expect them. */
-export function envelope({ apiVersion, kind }: Fields, write: (raw: WireWriter) => void): Uint8Array {
-  const writer = new WireWriter();
-  writer.message(1, (type) => {
-    type.text(1, String(apiVersion));
-    type.text(2, String(kind));
-  });
-  writer.message(2, write);
-  writer.text(3, '');
-  writer.text(4, '');
-  return writer.finish(PROTOBUF_PREFIX);
+function writeTime(writer: ProtobufWriter, text: string, isMicro: boolean): void {
+  const ms = Date.parse(text);
+  if (Number.isNaN(ms)) return; // the time that nobody has set
+  const micros = isMicro ? (/\.(\d{1,6})/.exec(text)?.[1] ?? '') : '';
+  writer.integerField(2, Number(micros.padEnd(6, '0')) * 1000);
+  writer.integerField(1, Math.floor(ms / 1000));
 }
 
-/** Types that are messages on the wire and something simpler in JSON. */
-function special(
-  writer: WireWriter,
-  type: 'quantity' | 'int-or-string' | 'time' | 'micro-time' | 'any',
-  value: unknown,
-): void {
-  switch (type) {
-    case 'quantity':
-      return writer.text(1, String(value));
-    case 'int-or-string':
-      writer.integer(1, typeof value === 'string' ? 1 : 0);
-      writer.integer(2, typeof value === 'number' ? value : 0);
-      return writer.text(3, typeof value === 'string' ? value : '');
-    case 'any':
-      return writer.text(1, JSON.stringify(value));
-    default: {
-      if (typeof value !== 'string') return undefined; // null: the time that nobody has set
-      const ms = Date.parse(value);
-      writer.integer(1, Math.floor(ms / 1000));
-      const [, micros = '0'] = /\.(\d{1,6})/.exec(value) ?? [];
-      return writer.integer(2, type === 'time' ? 0 : Number(micros.padEnd(6, '0')) * 1000);
-    }
-  }
+function textOf(value: unknown): string {
+  if (typeof value === 'string') return value;
+  return value === null ? '' : JSON.stringify(value);
 }
 
-function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+const INT64_MAX = 2n ** 63n - 1n;
+
+function integerOf(value: unknown): number | bigint {
+  if (typeof value !== 'number') return /^-?\d+$/.test(textOf(value)) ? BigInt(textOf(value)) : 0;
+  if (Number.isSafeInteger(value)) return value;
+  // Go's largest integer is 2^63 as a double, which would turn negative.
+  return value >= 2 ** 63 ? INT64_MAX : BigInt(Math.trunc(value));
 }

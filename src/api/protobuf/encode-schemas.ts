@@ -1,46 +1,57 @@
-import type { WireWriter } from './wire-writer.ts';
+import type { ProtobufWriter } from '../../protobuf/protobuf-writer.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-type WriteSchema = (message: WireWriter, schema: Fields) => void;
-type Writing = (writer: WireWriter, id: number, value: unknown, write: WriteSchema) => void;
+type Writing = (writer: ProtobufWriter, id: number, value: unknown, write: (schema: Fields) => void) => void;
 
-const one: Writing = (writer, id, value, write) => writer.message(id, (message) => write(message, value as Fields));
-
-const list: Writing = (writer, id, value, write) => {
-  for (const schema of value as readonly Fields[]) one(writer, id, schema, write);
+const one: Writing = (writer, id, value, write) => {
+  const mark = writer.written;
+  write((value ?? {}) as Fields);
+  writer.endMessage(id, mark);
 };
 
-/** The fields of a schema in which schemas stand, and how: what SCHEMA_FIELDS reads. */
-export const SCHEMA_WRITERS: ReadonlyMap<string, Writing> = new Map<string, Writing>([
+const list: Writing = (writer, id, value, write) => {
+  for (const schema of (value as readonly Fields[]).toReversed()) one(writer, id, schema, write);
+};
+
+const map: Writing = (writer, id, value, write) => {
+  for (const [name, schema] of Object.entries(value as Fields).toReversed()) {
+    const mark = writer.written;
+    one(writer, 2, schema, write);
+    writer.stringField(1, name);
+    writer.endMessage(id, mark);
+  }
+};
+
+/** A schema or several: `schema=1 jSONSchemas=2`. */
+const schemaOrList: Writing = (writer, id, value, write) => {
+  const mark = writer.written;
+  if (Array.isArray(value)) list(writer, 2, value, write);
+  else one(writer, 1, value, write);
+  writer.endMessage(id, mark);
+};
+
+/** A schema or whether there may be any value: `allows=1 schema=2`. */
+const schemaOrBoolean: Writing = (writer, id, value, write) => {
+  const mark = writer.written;
+  if (typeof value === 'object') one(writer, 2, value, write);
+  writer.integerField(1, value === false ? 0 : 1);
+  writer.endMessage(id, mark);
+};
+
+/** Validation refuses these fields, but takes them when they are empty. */
+const nothing: Writing = () => undefined;
+
+/** The fields of a schema that hold schemas, and how each is written: the inverse of SCHEMA_FIELDS. */
+export const SCHEMA_WRITERS: ReadonlyMap<string, Writing> = new Map([
   ['allOf', list],
   ['anyOf', list],
   ['oneOf', list],
   ['not', one],
-  [
-    'properties',
-    (writer, id, value, write) => {
-      for (const [name, schema] of Object.entries(value as Fields))
-        writer.message(id, (entry) => {
-          entry.text(1, name);
-          one(entry, 2, schema, write);
-        });
-    },
-  ],
-  // A schema or several: `schema=1 jSONSchemas=2`.
-  [
-    'items',
-    (writer, id, value, write) =>
-      writer.message(id, (either) =>
-        Array.isArray(value) ? list(either, 2, value, write) : one(either, 1, value, write),
-      ),
-  ],
-  // A schema or whether there may be any value: `allows=1 schema=2`.
-  [
-    'additionalProperties',
-    (writer, id, value, write) =>
-      writer.message(id, (either) => {
-        either.integer(1, value === false ? 0 : 1);
-        if (typeof value === 'object') one(either, 2, value, write);
-      }),
-  ],
+  ['properties', map],
+  ['items', schemaOrList],
+  ['additionalProperties', schemaOrBoolean],
+  ['additionalItems', schemaOrBoolean],
+  ['patternProperties', map],
+  ['definitions', map],
+  ['dependencies', nothing],
 ]);

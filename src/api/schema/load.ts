@@ -37,7 +37,10 @@ export function builtInDecoder(): ObjectDecoder {
   return decoder;
 }
 
+let encoder: ObjectEncoder | undefined;
+
 /** Writes the built-in kinds' protobuf form. */
 export function builtInEncoder(): ObjectEncoder {
-  return new ObjectEncoder(builtInNumbers(), builtInShapes());
+  encoder ??= new ObjectEncoder(builtInNumbers(), builtInShapes());
+  return encoder;
 }

@@ -1,4 +1,3 @@
-import type { DocumentV2 } from '../openapi/document-v2.ts';
 import type { RemoteVersion } from './api-services.ts';
 import type { Backends } from './backend.ts';
 import { fetchJson, recordOf } from './remote-documents.ts';
@@ -35,13 +34,4 @@ function referredTo(value: unknown, definitions: Readonly<Record<string, unknown
     }
   }
   return Object.fromEntries(found);
-}
-
-/** Our document with those parts; where both have a definition, ours stays. */
-export function withParts(document: DocumentV2, parts: readonly OpenApiPart[]): object {
-  return {
-    ...document,
-    paths: Object.assign({}, document.paths, ...parts.map(({ paths }) => paths)) as object,
-    definitions: Object.assign({}, ...parts.map(({ definitions }) => definitions), document.definitions) as object,
-  };
 }

@@ -65,7 +65,7 @@ export class Auditor {
       const times = { requestReceivedTimestamp: received, stageTimestamp: micros(this.#nowMs()) };
       this.#log.write({ ...event, level: config.level, stage, ...more, ...times, ...notes });
     };
-    exchange.bodies = {};
+    exchange.bodies = { hasResponse: config.level === 'RequestResponse' };
     write('RequestReceived');
     return {
       annotate: (key, value) => {

@@ -5,7 +5,7 @@ import { deleteObject } from '../registry/delete-object.ts';
 import { listObjects } from '../registry/list-objects.ts';
 import { listParameters } from '../registry/list-parameters.ts';
 import { readDeleteOptions } from './delete-options.ts';
-import { answer, encoderOf, formatOf, objectRequest, type Endpoint } from './endpoint.ts';
+import { answer, encoderOf, formatOf, objectRequest, send, type Endpoint } from './endpoint.ts';
 
 /** Objects of a collection that are deleted at the same time. */
 const WORKERS = 4;
@@ -18,7 +18,7 @@ export async function handleDelete(endpoint: Endpoint): Promise<void> {
   const request = objectRequest(endpoint, 'DeleteOptions', options);
   const { object, isGone } = await deleteObject(api.registry, request, options);
   if (!isGone || view.strategy.returnsDeletedObject === true)
-    return answer(
+    return send(
       exchange,
       isGone || options['orphanDependents'] !== false ? 200 : 202,
       encoderOf(endpoint, format).object(object),
@@ -57,5 +57,5 @@ export async function handleDeleteCollection(endpoint: Endpoint): Promise<void> 
     }
   };
   await Promise.all(Array.from({ length: WORKERS }, work));
-  await answer(exchange, 200, encoderOf(endpoint, format).list({ ...list, items: deleted }), format);
+  await send(exchange, 200, encoderOf(endpoint, format).list({ ...list, items: deleted }), format);
 }

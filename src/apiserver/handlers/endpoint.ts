@@ -3,11 +3,12 @@ import type { Subresource, Verb } from '../../api/kinds/kind.ts';
 import { invalidObject, notSupported } from '../../api/field-error.ts';
 import type { UnknownObject } from '../../api/objects.ts';
 import { BuiltInSchema } from '../../api/schema/built-in-schema.ts';
-import { builtInShapes } from '../../api/schema/load.ts';
+import { builtInEncoder, builtInShapes } from '../../api/schema/load.ts';
 import { decodeBody, type FieldValidation } from '../negotiation/decode-body.ts';
 import { contentTypeOf, negotiate, type ResponseFormat } from '../negotiation/response-format.ts';
 import { inEncoding } from '../negotiation/in-encoding.ts';
 import { ObjectEncoder } from '../negotiation/object-encoder.ts';
+import type { AnswerBody } from '../answer-body.ts';
 import type { ConnectHandlers } from '../connect.ts';
 import type { Definitions } from '../custom/definitions.ts';
 import type { Exchange } from '../exchange.ts';
@@ -50,7 +51,8 @@ export function formatOf({ exchange, kind }: Endpoint): ResponseFormat {
       : pretty !== 'false' && pretty !== '0';
   return negotiate(headers.accept, {
     hasTransforms: kind.storagePrefix !== '',
-    hasProtobuf: kind.isCustom !== true,
+    // The audit log records bodies as JSON: it gets them where the client takes that too.
+    hasProtobuf: kind.isCustom !== true && builtInEncoder().hasForm(definitionOf(kind)) && !(exchange.bodies?.hasResponse === true && /json|\*/.test(headers.accept ?? '')),
     isPretty,
   });
 }
@@ -62,14 +64,14 @@ export function encoderOf(endpoint: Endpoint, format: ResponseFormat): ObjectEnc
   return new ObjectEncoder({ view, format, includeObject, nowMs: () => api.registry.clock.nowMs() });
 }
 
-/** Answers with JSON text, whole or in pieces, in the format asked for. */
-export async function answer(
-  exchange: Exchange,
-  code: number,
-  json: string | readonly string[],
-  format: ResponseFormat,
-): Promise<void> {
-  await exchange.send(code, contentTypeOf(format), inEncoding(json, format));
+/** Answers with JSON text in the format asked for. */
+export async function answer(exchange: Exchange, code: number, json: string, format: ResponseFormat): Promise<void> {
+  await send(exchange, code, inEncoding(json, format), format);
+}
+
+/** Answers with a body that an ObjectEncoder has made in that format. */
+export async function send(exchange: Exchange, code: number, body: AnswerBody, format: ResponseFormat): Promise<void> {
+  await exchange.send(code, contentTypeOf(format), body);
 }
 
 /** The request as the registry takes it. @throws StatusError Invalid: options that make no sense */

@@ -1,12 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { freshCache, listObjects, readCache } from '../registry/list-objects.ts';
-import { eventsInProtobuf } from '../negotiation/in-encoding.ts';
 import { contentTypeOf } from '../negotiation/response-format.ts';
 import { listParameters, type ListParameters } from '../registry/list-parameters.ts';
 import type { ObjectsAt } from '../watch/paged-lists.ts';
 import { ObjectFilter } from '../watch/object-filter.ts';
-import { errorEvent, tooOld, WatchStream, type WatchSink } from '../watch/watch-stream.ts';
+import { tooOld, WatchStream, type WatchSink } from '../watch/watch-stream.ts';
 import type { Exchange } from '../exchange.ts';
 import { encoderOf, formatOf, type Endpoint } from './endpoint.ts';
 import { badRequest, StatusError } from '../../api/status.ts';
@@ -38,8 +37,7 @@ export async function handleWatch(endpoint: Endpoint): Promise<void> {
   const { response, signal } = exchange;
   exchange.flushHead();
   if (initial.revision < cache.ring.floor) {
-    const told = Buffer.from(errorEvent(tooOld(initial.revision, cache.ring.floor)));
-    response.end(encoding === 'json' ? told : eventsInProtobuf(told));
+    response.end(encoder.error(tooOld(initial.revision, cache.ring.floor)));
     return;
   }
   const seconds = timeoutSeconds > 0 ? timeoutSeconds : randomInt(TIMEOUT_MIN_SECONDS, TIMEOUT_MAX_SECONDS);
@@ -47,7 +45,7 @@ export async function handleWatch(endpoint: Endpoint): Promise<void> {
     cache,
     filter,
     encoder,
-    sink: sinkOf(exchange, encoding === 'json' ? (lines) => lines : eventsInProtobuf),
+    sink: sinkOf(exchange),
     initial,
     hasInitialEnd: sendInitialEvents === true && allowWatchBookmarks,
     hasBookmarks: allowWatchBookmarks,
@@ -56,8 +54,9 @@ export async function handleWatch(endpoint: Endpoint): Promise<void> {
   try {
     await stream.run(signal);
     response.end();
-  } catch {
-    response.destroy(); // gone, or so slow that its events are no longer kept
+  } catch (error) {
+    if (error instanceof StatusError && !signal.aborted) response.end(encoder.error(error));
+    else response.destroy(); // gone, or so slow that its events are no longer kept
   }
 }
 
@@ -85,9 +84,9 @@ async function begin(endpoint: Endpoint, filter: ObjectFilter, parameters: ListP
   return { objects: sendInitialEvents === false ? [] : list.items, revision: list.revision };
 }
 
-function sinkOf(exchange: Exchange, encode: (lines: Buffer) => Buffer): WatchSink {
+function sinkOf(exchange: Exchange): WatchSink {
   return {
-    write: (lines) => exchange.write(encode(lines)),
+    write: (bytes) => exchange.write(bytes),
     drained: async (signal) => {
       await once(exchange.response, 'drain', { signal });
     },

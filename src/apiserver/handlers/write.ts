@@ -7,7 +7,7 @@ import { createObject } from '../registry/create-object.ts';
 import { metaOf } from '../registry/object-meta.ts';
 import type { ViewSubresource } from '../registry/strategy.ts';
 import { updateObject, type Change, type UpdateOutcome } from '../registry/update-object.ts';
-import { answer, encoderOf, formatOf, objectRequest, readObjectBody, type Endpoint } from './endpoint.ts';
+import { answer, encoderOf, formatOf, objectRequest, readObjectBody, send, type Endpoint } from './endpoint.ts';
 
 /** POST to a collection. */
 export async function handleCreate(endpoint: Endpoint): Promise<void> {
@@ -16,8 +16,8 @@ export async function handleCreate(endpoint: Endpoint): Promise<void> {
   const request = objectRequest(endpoint, 'CreateOptions');
   const body = await readObjectBody(endpoint, 'CreateOptions');
   const created = await createObject(api.registry, request, body);
-  const json = kind.storagePrefix === '' ? JSON.stringify(created) : encoderOf(endpoint, format).object(created);
-  await answer(exchange, 201, json, format);
+  if (kind.storagePrefix === '') await answer(exchange, 201, JSON.stringify(created), format);
+  else await send(exchange, 201, encoderOf(endpoint, format).object(created), format);
 }
 
 /** Kinds whose bodies must name the object that the path names (BindingREST, EvictionREST). */
@@ -79,7 +79,7 @@ export async function changeAndAnswer(
     const creates = info.subresource === '' && (createsMissing || view.strategy.allowCreateOnUpdate === true);
     const mayCreate = creates ? () => endpoint.authorize('create') : undefined;
     const outcome: UpdateOutcome = await updateObject(api.registry, request, change, mayCreate);
-    return answer(exchange, outcome.isCreated ? 201 : 200, encoderOf(endpoint, format).object(outcome.object), format);
+    return send(exchange, outcome.isCreated ? 201 : 200, encoderOf(endpoint, format).object(outcome.object), format);
   }
   const context = strategyContext(api.registry, request);
   const { object } = await updateObject(api.registry, request, async (current) => {

@@ -6,8 +6,8 @@ import { beyondLimits } from '../../api/json-limits.ts';
 import { splitApiVersion } from '../../api/kinds/kind-table.ts';
 import { jsonErrorText } from '../../api/json-error.ts';
 import { jsonWord, TypeMismatch } from '../../api/schema/conform.ts';
-import { decodeEnvelope } from '../../api/protobuf/decode-object.ts';
-import { WireError } from '../../api/protobuf/wire-reader.ts';
+import { decodeEnvelope } from '../../api/protobuf/envelope.ts';
+import { ProtobufError } from '../../protobuf/protobuf-reader.ts';
 import { builtInDecoder } from '../../api/schema/load.ts';
 import type { ObjectSchema } from '../../api/schema/object-schema.ts';
 import type { ObjectShape, Shapes } from '../../api/schema/shape.ts';
@@ -127,7 +127,7 @@ function protobufObject(
       ? { ...builtInDecoder().decode(definition, envelope.raw), ...own }
       : own;
   } catch (error) {
-    if (error instanceof WireError || error instanceof SyntaxError) throw unrecognized(error.message);
+    if (error instanceof ProtobufError) throw unrecognized(error.message);
     throw error;
   }
 }

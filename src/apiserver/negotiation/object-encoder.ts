@@ -1,11 +1,17 @@
 import type { UnknownObject } from '../../api/objects.ts';
 import { packageOf } from '../../api/kinds/definition-name.ts';
+import { watchFrame } from '../../api/protobuf/envelope.ts';
 import { StatusError } from '../../api/status.ts';
+import { type AnswerBody, CHUNK_BYTES, type Piece } from '../answer-body.ts';
 import type { KindView } from '../registry/kind-view.ts';
 import type { ObjectList } from '../registry/list-objects.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import { itemPieces, itemText } from '../storage/object-text.ts';
+import { bodyOf, inEncoding } from './in-encoding.ts';
+import { cachedInProtobuf, inProtobuf, listInProtobuf } from './in-protobuf.ts';
+import { prettyJson } from './pretty-json.ts';
 import type { ResponseFormat } from './response-format.ts';
+import { yamlList } from './yaml-pieces.ts';
 
 interface EncoderOptions {
   readonly view: KindView;
@@ -15,7 +21,7 @@ interface EncoderOptions {
   readonly nowMs: () => number;
 }
 
-/** Writes objects, lists and watch events in the form that a client asked for, as JSON text. */
+/** Writes objects, lists and watch events in the form that a client asked for. */
 export class ObjectEncoder {
   readonly #options: EncoderOptions;
   /** Names this form: events may share bytes among watchers with equal keys. Null: they may not (ages in a Table). */
@@ -29,102 +35,111 @@ export class ObjectEncoder {
         `Unable to convert to Table as requested: includeObject: Invalid value: ${JSON.stringify(includeObject)}: must be 'Metadata', 'Object', 'None', or empty`,
       );
     this.#options = options;
-    this.key = format.as === 'Table' ? null : `${view.apiVersion}/${format.as}/${format.version}`;
+    this.key = format.as === 'Table' ? null : `${view.apiVersion}/${format.as}/${format.version}/${format.encoding}`;
   }
 
-  /** An object that is not in the cache's form: what a write has made. @throws StatusError NotAcceptable */
-  object(object: UnknownObject): string {
+  /** An object that is not in the cache's form: the result of a write. @throws StatusError NotAcceptable */
+  object(object: UnknownObject): AnswerBody {
     const { format } = this.#options;
-    if (format.as === 'PartialObjectMetadataList') throw this.#notAcceptable('not a list', '');
-    switch (format.as) {
-      case 'object':
-        return JSON.stringify(object);
-      case 'Table':
-        return JSON.stringify(this.#table([object], metadataOf(object), true));
-      default:
-        return JSON.stringify(this.#partial(object));
-    }
+    return format.encoding === 'protobuf' ? inProtobuf(object) : inEncoding(this.#json(object), format);
   }
 
-  cached(object: CachedObject): string {
+  cached(object: CachedObject): AnswerBody {
     const { format, view } = this.#options;
-    if (format.as === 'object' && view.isStoredForm) return object.wire();
-    return this.object(view.read(object));
+    return format.encoding === 'protobuf' ? cachedInProtobuf(object, view) : inEncoding(this.#cachedJson(object), format);
   }
 
-  list({ items, revision, continueToken, remainingItemCount }: ObjectList): string | readonly string[] {
+  /** A long list is made item by item while it is sent. @throws StatusError NotAcceptable */
+  list({ items, revision, continueToken, remainingItemCount }: ObjectList): AnswerBody {
     const { format, view } = this.#options;
+    if (format.as === 'PartialObjectMetadata') throw this.#notAcceptable('a list', 'List');
     const metadata = {
       resourceVersion: String(revision),
       ...(continueToken === '' ? {} : { continue: continueToken }),
       ...(remainingItemCount === undefined ? {} : { remainingItemCount }),
     };
-    const parsed = (): Iterable<UnknownObject> => items.values().map((item) => view.read(item));
-    if (format.as === 'PartialObjectMetadata') throw this.#notAcceptable('a list', 'List');
-    switch (format.as) {
-      case 'object': {
-        const head = JSON.stringify({ kind: `${view.kind.kind}List`, apiVersion: view.apiVersion, metadata });
-        const pieces = [`${head.slice(0, -1)},"items":[`];
-        for (const item of items) {
-          if (pieces.length > 1) pieces.push(',');
-          pieces.push(...this.#item(item));
-        }
-        pieces.push(']}');
-        return pieces;
-      }
-      case 'Table':
-        return JSON.stringify(this.#table(parsed(), metadata, true));
-      default: {
-        const apiVersion = `meta.k8s.io/${format.version}`;
-        const partial = Array.from(parsed(), (object) => this.#partial(object));
-        return JSON.stringify({ kind: 'PartialObjectMetadataList', apiVersion, metadata, items: partial });
-      }
+    const weight = items.reduce((sum, { textLength }) => sum + textLength, 0);
+    const own = { kind: `${view.kind.kind}List`, apiVersion: view.apiVersion, metadata };
+    if (format.encoding === 'protobuf') return bodyOf(listInProtobuf(own, items, view), weight);
+    const partial = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${format.version}`, metadata };
+    const head = format.as === 'object' ? own : format.as === 'Table' ? this.#tableHead(metadata, true) : partial;
+    const field = format.as === 'Table' ? 'rows' : 'items';
+    if (format.encoding === 'yaml') {
+      const values = items.values().map((item): unknown => JSON.parse(this.#item(item).join('')));
+      return bodyOf(yamlList(head, field, values), weight);
     }
+    const pieces = this.#jsonList(head, field, items);
+    return bodyOf(format.isPretty ? prettyJson(pieces) : pieces, weight);
+  }
+
+  *#jsonList(head: object, field: string, items: readonly CachedObject[]): Generator<string, void> {
+    const isShortened = this.#options.format.as !== 'object';
+    yield `${JSON.stringify(head).slice(0, -1)},"${field}":[`;
+    let work = 0;
+    for (const [i, item] of items.entries()) {
+      if (i > 0) yield ',';
+      yield* this.#item(item);
+      work += isShortened ? item.textLength : 0;
+      if (work < CHUNK_BYTES) continue;
+      work = 0;
+      yield ''; // a short row may come from a long object
+    }
+    yield ']}';
   }
 
   /** Items of a built-in kind's list leave out what the list says; clients of custom kinds find it in each (as upstream). */
   #item(object: CachedObject): readonly string[] {
-    const { view } = this.#options;
+    const { format, view } = this.#options;
+    if (format.as === 'Table') return [JSON.stringify(this.#row(view.read(object)))];
+    if (format.as !== 'object') return [JSON.stringify(this.#partial(view.read(object)))];
     const hasKind = view.kind.isCustom === true;
     return view.isStoredForm
       ? itemPieces(object.text, object.revision, hasKind)
       : [itemText(view.read(object), hasKind)];
   }
 
-  /** One event of a watch with its line end. Only the first event of a Table names the columns. */
-  event(type: string, object: CachedObject, isFirst: boolean): string {
+  /** One event of a watch, framed. Only the first event of a Table names the columns. */
+  event(type: string, object: CachedObject, isFirst: boolean): Piece {
     const { format, view } = this.#options;
-    if (format.as !== 'Table') return eventLine(type, this.cached(object));
-    const parsed = view.read(object);
-    return eventLine(type, JSON.stringify(this.#table([parsed], metadataOf(parsed), isFirst)));
+    if (format.encoding === 'protobuf') return watchFrame(type, cachedInProtobuf(object, view));
+    if (format.as !== 'Table') return eventLine(type, this.#cachedJson(object));
+    return eventLine(type, JSON.stringify(this.#table(view.read(object), isFirst)));
   }
 
-  bookmark(revision: number, annotations?: Readonly<Record<string, string>>): string {
+  /** A failure inside a watch that has begun: an ERROR event with the Status. */
+  error(status: StatusError): Piece {
+    return this.#eventOf('ERROR', { ...status.toJSON() });
+  }
+
+  bookmark(revision: number, annotations?: Readonly<Record<string, string>>): Piece {
     const { format, view } = this.#options;
     const metadata = {
       resourceVersion: String(revision),
       creationTimestamp: null,
       ...(annotations === undefined ? {} : { annotations }),
     };
-    if (format.as === 'Table') {
-      const carrier: UnknownObject = { kind: view.kind.kind, apiVersion: view.apiVersion };
-      const rows = [{ cells: [], object: { ...carrier, metadata } }];
-      return eventLine(
-        'BOOKMARK',
-        JSON.stringify({
-          kind: 'Table',
-          apiVersion: `meta.k8s.io/${format.version}`,
-          metadata,
-          columnDefinitions: [],
-          rows,
-        }),
-      );
-    }
-    const own =
-      format.as === 'object'
-        ? { kind: view.kind.kind, apiVersion: view.apiVersion }
-        : { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${format.version}` };
-    return eventLine('BOOKMARK', JSON.stringify({ ...own, metadata }));
+    const object = { kind: view.kind.kind, apiVersion: view.apiVersion, metadata };
+    const apiVersion = `meta.k8s.io/${format.version}`;
+    if (format.as === 'object') return this.#eventOf('BOOKMARK', object);
+    if (format.as !== 'Table') return this.#eventOf('BOOKMARK', { kind: 'PartialObjectMetadata', apiVersion, metadata });
+    const rows = [{ cells: [], object }];
+    return this.#eventOf('BOOKMARK', { kind: 'Table', apiVersion, metadata, columnDefinitions: [], rows });
+  }
+
+  #eventOf(type: string, object: Readonly<Record<string, unknown>>): Piece {
+    if (this.#options.format.encoding === 'protobuf') return watchFrame(type, inProtobuf(object));
+    return eventLine(type, JSON.stringify(object));
+  }
+
+  #json(object: UnknownObject): string {
+    const { as } = this.#options.format;
+    if (as === 'PartialObjectMetadataList') throw this.#notAcceptable('not a list', '');
+    return JSON.stringify(as === 'object' ? object : as === 'Table' ? this.#table(object, true) : this.#partial(object));
+  }
+
+  #cachedJson(object: CachedObject): string {
+    const { format, view } = this.#options;
+    return format.as === 'object' && view.isStoredForm ? object.wire() : this.#json(view.read(object));
   }
 
   #notAcceptable(what: string, suffix: string): StatusError {
@@ -140,33 +155,33 @@ export class ObjectEncoder {
     return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${this.#options.format.version}`, metadata };
   }
 
-  #table(objects: Iterable<UnknownObject>, metadata: object, hasColumns: boolean): object {
-    const { format, view, nowMs, includeObject } = this.#options;
-    const { columns } = view.kind;
+  #table(object: UnknownObject, hasColumns: boolean): object {
+    const metadata = { resourceVersion: object.metadata?.resourceVersion ?? '' };
+    return { ...this.#tableHead(metadata, hasColumns), rows: [this.#row(object)] };
+  }
+
+  #tableHead(metadata: object, hasColumns: boolean): object {
+    const { format, view } = this.#options;
+    const columnDefinitions = hasColumns
+      ? view.kind.columns.map(({ name, type, format: form = '', description, priority }) => ({
+          name,
+          type,
+          format: form,
+          description,
+          priority,
+        }))
+      : null;
+    return { kind: 'Table', apiVersion: `meta.k8s.io/${format.version}`, metadata, columnDefinitions };
+  }
+
+  #row(object: UnknownObject): object {
+    const { view, nowMs, includeObject } = this.#options;
     const now = nowMs();
     return {
-      kind: 'Table',
-      apiVersion: `meta.k8s.io/${format.version}`,
-      metadata,
-      columnDefinitions: hasColumns
-        ? columns.map(({ name, type, format: form = '', description, priority }) => ({
-            name,
-            type,
-            format: form,
-            description,
-            priority,
-          }))
-        : null,
-      rows: Array.from(objects, (object) => ({
-        cells: columns.map(({ cell }) => cell(object, now)),
-        ...(includeObject === 'None' ? {} : { object: includeObject === 'Object' ? object : this.#partial(object) }),
-      })),
+      cells: view.kind.columns.map(({ cell }) => cell(object, now)),
+      ...(includeObject === 'None' ? {} : { object: includeObject === 'Object' ? object : this.#partial(object) }),
     };
   }
-}
-
-function metadataOf(object: UnknownObject): object {
-  return { resourceVersion: object.metadata?.resourceVersion ?? '' };
 }
 
 function eventLine(type: string, object: string): string {

@@ -28,7 +28,7 @@ interface Clause {
 /**
  * The first form of the Accept header that can be given (apiserver negotiation.NegotiateMediaTypeOptions).
  * @param hasTransforms whether Table and PartialObjectMetadata make sense for this resource
- * @param hasProtobuf whether it has such a form. Only who takes nothing else gets it: we keep JSON, and others read that as well
+ * @param hasProtobuf whether its objects have such a form; Table and PartialObjectMetadata never have
  * @throws StatusError NotAcceptable
  */
 export function negotiate(
@@ -43,16 +43,14 @@ export function negotiate(
   const clauses = parseAccept(accept);
   for (const clause of clauses) {
     const encoding = encodingOf(clause.mediaType);
-    if (encoding === null) continue;
     const as = clause.parameters.get('as');
+    if (encoding === null || (encoding === 'protobuf' && (!hasProtobuf || as !== undefined))) continue;
     if (as === undefined) return { encoding, as: 'object', version: 'v1', isPretty };
     const version = clause.parameters.get('v');
     const isKnown = TRANSFORMS.has(as) && clause.parameters.get('g') === 'meta.k8s.io';
     if (!hasTransforms || !isKnown || (version !== 'v1' && version !== 'v1beta1')) continue;
     return { encoding, as: as as ResponseFormat['as'], version, isPretty };
   }
-  const isProtobuf = clauses.some((one) => one.mediaType === CONTENT_TYPES.protobuf && !one.parameters.has('as'));
-  if (hasProtobuf && isProtobuf) return { encoding: 'protobuf', as: 'object', version: 'v1', isPretty: false };
   throw new StatusError('NotAcceptable', `only the following media types are accepted: ${OFFERED}`);
 }
 
@@ -61,7 +59,7 @@ export function contentTypeOf({ encoding }: ResponseFormat): string {
   return CONTENT_TYPES[encoding];
 }
 
-function encodingOf(mediaType: string): 'json' | 'yaml' | null {
+function encodingOf(mediaType: string): ResponseFormat['encoding'] | null {
   switch (mediaType) {
     case '*/*':
     case 'application/*':
@@ -70,6 +68,8 @@ function encodingOf(mediaType: string): 'json' | 'yaml' | null {
     case 'application/yaml':
     case 'application/x-yaml':
       return 'yaml';
+    case CONTENT_TYPES.protobuf:
+      return 'protobuf';
     default:
       return null;
   }

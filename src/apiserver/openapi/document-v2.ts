@@ -6,9 +6,10 @@ import { reachable } from './reachable.ts';
 
 const PRODUCES = ['application/json', 'application/yaml'];
 
+/** A document of OpenAPI 2.0, or a part of one. */
 export interface DocumentV2 {
-  readonly swagger: '2.0';
-  readonly info: { readonly title: string; readonly version: string };
+  readonly swagger?: '2.0';
+  readonly info?: { readonly title: string; readonly version: string };
   readonly paths: Readonly<Record<string, PathItemV2>>;
   readonly definitions: Readonly<Record<string, Definition>>;
 }
@@ -41,29 +42,24 @@ export type ParameterV2 =
 
 export type PathItemV2 = Readonly<Record<string, OperationV2 | readonly ParameterV2[]>>;
 
-/** All that is served, as OpenAPI 2.0. */
-export function documentV2(kinds: readonly Kind[], definitions: Definitions): DocumentV2 {
+export const HEAD_V2 = { swagger: '2.0', info: { title: 'Kubernetes', version: VERSION.gitVersion } } as const;
+
+/** The paths of one kind. */
+export function pathsV2(kind: Kind): Record<string, PathItemV2> {
   const paths: Record<string, PathItemV2> = {};
-  const used = new Set<string>();
-  for (const kind of kinds) {
-    used.add(kind.definition);
-    for (const { path, parameters, operations } of pathsOf(kind)) {
-      const item: Record<string, OperationV2 | ParameterV2[]> = { parameters: parameters.map(plain) };
-      for (const operation of operations) {
-        item[operation.method] = operationV2(operation);
-        for (const definition of [operation.body, operation.result]) if (definition !== undefined) used.add(definition);
-      }
-      paths[path] = item;
-    }
+  for (const { path, parameters, operations } of pathsOf(kind)) {
+    const item: Record<string, OperationV2 | ParameterV2[]> = { parameters: parameters.map(plain) };
+    for (const operation of operations) item[operation.method] = operationV2(operation);
+    paths[path] = item;
   }
-  return {
-    swagger: '2.0',
-    info: { title: 'Kubernetes', version: VERSION.gitVersion },
-    paths,
-    definitions: Object.fromEntries(
-      Object.entries(reachable(definitions, used)).map(([name, definition]) => [name, withoutDefaults(definition)]),
-    ),
-  };
+  return paths;
+}
+
+/** The definitions that the paths of one kind refer to, without those that are `known`. */
+export function definitionsV2(kind: Kind, all: Definitions, known: ReadonlySet<string>): Record<string, Definition> {
+  const used = pathsOf(kind).flatMap(({ operations }) => operations.flatMap(({ body, result }) => [body, result]));
+  const found = reachable(all, [kind.definition, ...used.filter((name) => name !== undefined)], known);
+  return Object.fromEntries(Object.entries(found).map(([name, definition]) => [name, withoutDefaults(definition)]));
 }
 
 /** Upstream says what absent fields are in OpenAPI 3 only. */

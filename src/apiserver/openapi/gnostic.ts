@@ -93,8 +93,8 @@ export const gnosticDocument = table('Document', {
 /** Encodes a document. */
 export function encodeGnostic(document: DocumentV2): Buffer {
   return gnosticDocument.encode({
-    swagger: document.swagger,
-    info: { ...document.info },
+    swagger: document.swagger ?? '',
+    info: document.info === undefined ? undefined : { ...document.info },
     paths: { path: Object.entries(document.paths).map(([name, item]) => ({ name, value: pathItemOf(item) })) },
     definitions: {
       additionalProperties: Object.entries(document.definitions).map(([name, one]) => ({ name, value: schemaOf(one) })),

@@ -1,20 +1,21 @@
 import { createHash } from 'node:crypto';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip, createGzip } from 'node:zlib';
 import { apiVersionOf } from '../../api/kinds/kind.ts';
-import type { OpenApiVersion } from '../../api/custom/open-api.ts';
 import type { Definitions } from '../../api/schema/definition.ts';
 import { loadDefinitions } from '../../api/schema/load.ts';
 import { StatusError } from '../../api/status.ts';
+import { Turns } from '../../process/turns.ts';
 import { groupVersions, kindsOf, resourceList } from '../discovery/resource-list.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
-import { withParts } from '../aggregation/open-api-part.ts';
+import { chunksOf, type Piece } from '../answer-body.ts';
 import type { Exchange } from '../exchange.ts';
 import { parseAccept } from '../negotiation/response-format.ts';
 import type { Catalogue, ServedKind } from '../registry/served-kind.ts';
 import { VERSION } from '../version.ts';
-import { documentV2 } from './document-v2.ts';
 import { documentV3 } from './document-v3.ts';
-import { encodeGnostic } from './gnostic.ts';
+import { jsonV2, protobufV2 } from './pieces-v2.ts';
 
 const JSON_TYPE = 'application/json';
 const PROTOBUF_TYPE = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
@@ -26,14 +27,14 @@ const IMMUTABLE = 'public, immutable';
 interface Made {
   readonly gzipped: Buffer;
   readonly etag: string;
-  /** What it was made from: another one makes it stale. */
-  readonly source: string;
 }
 
 /** Serves `/openapi/v2` and `/openapi/v3`. A document is made when it is first asked for and kept compressed. */
 export class OpenApi {
   readonly #kinds: Catalogue;
-  readonly #made = new Map<string, Made>();
+  /** By name, with the source that each was made from: another source makes it stale. */
+  readonly #made = new Map<string, { readonly source: string; readonly made: Promise<Made> }>();
+  readonly #turns = new Turns();
   readonly #aggregator: Pick<Aggregator, 'versions' | 'openApiParts'>;
 
   constructor(kinds: Catalogue, aggregator: Pick<Aggregator, 'versions' | 'openApiParts'>) {
@@ -59,11 +60,11 @@ export class OpenApi {
     const source = JSON.stringify([this.#kinds.generation, remotes]);
     const isMade = this.#made.get(name)?.source === source || remotes.length === 0;
     const parts = isMade ? [] : await this.#aggregator.openApiParts(exchange.signal);
-    const build = (): Buffer => {
-      const document = documentV2([...this.#kinds.all()], definitionsOf(this.#kinds.all(), 2));
-      return isJson ? Buffer.from(JSON.stringify(withParts(document, parts))) : encodeGnostic(document);
+    const build = (): Iterable<Piece> => {
+      const kinds = [...this.#kinds.all()];
+      return isJson ? jsonV2(kinds, loadDefinitions(), parts) : protobufV2(kinds, loadDefinitions());
     };
-    await send(exchange, this.#document(name, source, build), wanted);
+    await send(exchange, await this.#document(name, source, build), wanted);
     return true;
   }
 
@@ -92,18 +93,19 @@ export class OpenApi {
     }
     if (!isJsonAccepted(exchange.headers.accept))
       throw new StatusError('NotAcceptable', `only the following media types are accepted: ${JSON_TYPE}`);
-    const build = (): Buffer => Buffer.from(JSON.stringify(documentV3(kinds, definitionsOf(kinds, 3))));
-    await send(exchange, this.#document(`v3 ${path}`, own, build), JSON_TYPE, hash === null ? undefined : IMMUTABLE);
+    const build = (): Piece[] => [JSON.stringify(documentV3(kinds, definitionsOf(kinds)))];
+    await send(exchange, await this.#document(`v3 ${path}`, own, build), JSON_TYPE, hash === null ? undefined : IMMUTABLE);
     return true;
   }
 
-  #document(name: string, source: string, build: () => Buffer): Made {
-    let made = this.#made.get(name);
-    if (made?.source !== source) {
-      const bytes = build();
-      made = { gzipped: gzipSync(bytes), etag: `"${hashOf(bytes)}"`, source };
-      this.#made.set(name, made);
-    }
+  /** Requests that come while a document is made wait for the same one. */
+  async #document(name: string, source: string, build: () => Iterable<Piece>): Promise<Made> {
+    const known = this.#made.get(name);
+    if (known?.source === source) return known.made;
+    // One at a time: each holds the built-in definitions, some megabytes, while it is made.
+    const made = this.#turns.run('', async () => compress(build()));
+    this.#made.set(name, { source, made });
+    made.catch(() => this.#made.delete(name));
     return made;
   }
 
@@ -115,12 +117,24 @@ export class OpenApi {
   }
 }
 
-function definitionsOf(kinds: Iterable<ServedKind>, form: OpenApiVersion): Definitions {
-  const own = [...kinds].map(({ openApi }) => openApi?.definitions(form) ?? {});
+function definitionsOf(kinds: readonly ServedKind[]): Definitions {
+  const own = kinds.map(({ openApi }) => openApi?.definitions(3) ?? {});
   return Object.assign({}, loadDefinitions(), ...own) as Definitions;
 }
 
-function hashOf(content: string | Buffer): string {
+async function compress(pieces: Iterable<Piece>): Promise<Made> {
+  const hash = createHash('sha512');
+  async function* hashed(): AsyncGenerator<Buffer> {
+    for await (const chunk of chunksOf(pieces)) {
+      hash.update(chunk);
+      yield chunk;
+    }
+  }
+  const gzipped = await pipeline(hashed(), createGzip(), buffer);
+  return { gzipped, etag: `"${hash.digest('hex').toUpperCase()}"` };
+}
+
+function hashOf(content: string): string {
   return createHash('sha512').update(content).digest('hex').toUpperCase();
 }
 
@@ -155,5 +169,5 @@ async function send(
   if (exchange.headers['if-none-match'] === etag) return exchange.send(304, contentType, '', headers);
   const takesGzip = /\bgzip\b/.test(exchange.headers['accept-encoding']?.toString() ?? '');
   if (takesGzip) return exchange.send(200, contentType, gzipped, { ...headers, 'content-encoding': 'gzip' });
-  return exchange.send(200, contentType, gunzipSync(gzipped), headers);
+  return exchange.send(200, contentType, { pieces: createGunzip().end(gzipped), weight: gzipped.length }, headers);
 }

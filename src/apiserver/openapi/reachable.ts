@@ -2,13 +2,13 @@ import type { Definition, Definitions, Property } from '../../api/schema/definit
 
 const REF = '#/definitions/';
 
-/** The definitions named and all that they refer to, by name. */
-export function reachable(definitions: Definitions, names: Iterable<string>): Record<string, Definition> {
+/** The definitions named and all that they refer to, by name. @param known are left out, with all behind them */
+export function reachable(definitions: Definitions, names: Iterable<string>, known?: ReadonlySet<string>): Record<string, Definition> {
   const found: Record<string, Definition> = {};
   const waiting = [...names];
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     const definition = definitions[name];
-    if (definition === undefined || name in found) continue;
+    if (definition === undefined || name in found || known?.has(name) === true) continue;
     found[name] = definition;
     waiting.push(...references(definition));
   }

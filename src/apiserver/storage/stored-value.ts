@@ -2,7 +2,8 @@ import { applyDefaults } from '../../api/defaults/apply-defaults.ts';
 import { definitionOf } from '../../api/kinds/definition-name.ts';
 import { qualifiedKind } from '../../api/kinds/kind.ts';
 import { splitApiVersion } from '../../api/kinds/kind-table.ts';
-import { decodeEnvelope, ObjectDecoder, PROTOBUF_PREFIX } from '../../api/protobuf/decode-object.ts';
+import { ObjectDecoder } from '../../api/protobuf/decode-object.ts';
+import { decodeEnvelope, PROTOBUF_PREFIX } from '../../api/protobuf/envelope.ts';
 import { FieldNumbers } from '../../api/protobuf/field-numbers.ts';
 import { builtInDecoder } from '../../api/schema/load.ts';
 import { Shapes } from '../../api/schema/shape.ts';
@@ -14,7 +15,7 @@ const RANGE_ALLOCATION = definitionOf({ group: '', version: 'v1', kind: 'RangeAl
 /**
  * The text of a value as the store has it: ours are JSON; kube-apiserver writes built-in kinds as protobuf, and what it has
  * written here before, or writes beside us, is read as the same text.
- * @throws WireError for protobuf that is damaged, or of a kind that is not known
+ * @throws ProtobufError for protobuf that is damaged, or of a kind that is not known
  */
 export function valueText(value: Buffer): string {
   if (!PROTOBUF_PREFIX.every((byte, i) => value[i] === byte)) return value.toString();

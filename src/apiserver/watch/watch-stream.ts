@@ -1,4 +1,6 @@
-import { expired } from '../../api/status.ts';
+import { expired, type StatusError } from '../../api/status.ts';
+import { CHUNK_BYTES, chunksOf, joined, type Piece } from '../answer-body.ts';
+import { ownBytes } from '../negotiation/in-protobuf.ts';
 import type { ObjectEncoder } from '../negotiation/object-encoder.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import type { CacheEvent } from './event-ring.ts';
@@ -28,8 +30,6 @@ export interface WatchStreamOptions {
   readonly timeoutMs: number;
 }
 
-/** Events are written together up to this size. */
-const CHUNK_BYTES = 64 * 1024;
 /** How long a client may take nothing before it is dropped. */
 const DRAIN_TIMEOUT_MS = 30_000;
 /** Kube-apiserver's bookmarks come about once a minute. */
@@ -59,7 +59,7 @@ export class WatchStream {
     this.#position = options.cache.ring.after(this.#revision);
   }
 
-  /** Settles when the stream is over; only an aborted write rejects. */
+  /** Settles when the stream is over; an aborted write rejects, and so does a failing webhook. */
   async run(signal: AbortSignal): Promise<void> {
     const { cache } = this.#options;
     const stop = cache.listen({ onReset: () => this.#onReset() });
@@ -84,21 +84,21 @@ export class WatchStream {
   }
 
   async #writeInitial(signal: AbortSignal): Promise<void> {
+    for await (const chunk of chunksOf(this.#initialEvents())) await this.#write(chunk, signal);
+  }
+
+  *#initialEvents(): Generator<Piece, void> {
     const { initial, encoder, hasInitialEnd } = this.#options;
-    let chunk: string[] = [];
-    let length = 0;
+    let work = 0;
     for (const object of initial.objects) {
-      const line = encoder.event('ADDED', object, this.#isFirst);
+      yield encoder.event('ADDED', object, this.#isFirst);
       this.#isFirst = false;
-      chunk.push(line);
-      length += line.length;
-      if (length < CHUNK_BYTES) continue;
-      await this.#write(Buffer.from(chunk.join('')), signal);
-      chunk = [];
-      length = 0;
+      work += object.textLength;
+      if (work < CHUNK_BYTES) continue;
+      work = 0;
+      yield ''; // a short event may come from a long object
     }
-    if (hasInitialEnd) chunk.push(encoder.bookmark(initial.revision, INITIAL_END));
-    if (chunk.length > 0) await this.#write(Buffer.from(chunk.join('')), signal);
+    if (hasInitialEnd) yield encoder.bookmark(initial.revision, INITIAL_END);
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
@@ -110,7 +110,7 @@ export class WatchStream {
       if (filter.view.hasWebhook) await this.#load(signal);
       const chunk = this.#nextChunk();
       if (chunk.length > 0) {
-        await this.#write(chunk.length === 1 && chunk[0] !== undefined ? chunk[0] : Buffer.concat(chunk), signal);
+        await this.#write(joined(chunk), signal);
         continue;
       }
       if (cache.ring.at(this.#position) !== undefined) continue; // came while the webhook worked
@@ -165,18 +165,19 @@ export class WatchStream {
     const key = encoder.key === null ? null : `${encoder.key} ${selected.type}`;
     const known = key === null ? undefined : event.encoded?.get(key);
     if (known !== undefined) return known;
-    const bytes = bytesOwn(encoder.event(selected.type, selected.object, this.#isFirst));
+    const bytes = ownBytes(encoder.event(selected.type, selected.object, this.#isFirst));
     this.#isFirst = false;
     if (key !== null && isFresh) (event.encoded ??= new Map<string, Buffer>()).set(key, bytes);
     return bytes;
   }
 
   async #writeBookmark(signal: AbortSignal): Promise<void> {
-    await this.#write(Buffer.from(this.#options.encoder.bookmark(this.#revision)), signal);
+    await this.#write(joined([this.#options.encoder.bookmark(this.#revision)]), signal);
   }
 
   async #writeTooOld(signal: AbortSignal): Promise<void> {
-    await this.#write(errorEvent(tooOld(this.#revision, this.#options.cache.ring.floor)), signal);
+    const { cache, encoder } = this.#options;
+    await this.#write(joined([encoder.error(tooOld(this.#revision, cache.ring.floor))]), signal);
   }
 
   async #write(bytes: Buffer, signal: AbortSignal): Promise<void> {
@@ -194,19 +195,7 @@ export class WatchStream {
   }
 }
 
-/** In memory of its own: a slice of Node's pool would keep 64 KB for as long as it is kept. */
-function bytesOwn(text: string): Buffer {
-  const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text));
-  bytes.write(text);
-  return bytes;
-}
-
 /** `too old resource version: 5 (10)`: what a watch from before the ring gets. */
-export function tooOld(revision: number, floor: number): Error {
+export function tooOld(revision: number, floor: number): StatusError {
   return expired(`too old resource version: ${revision} (${floor})`);
-}
-
-/** A failure inside a stream that has begun: an ERROR event with the Status. */
-export function errorEvent(status: Error): Buffer {
-  return Buffer.from(`{"type":"ERROR","object":${JSON.stringify(status)}}\n`);
 }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { decodeEnvelope } from '../../../src/api/protobuf/decode-object.ts';
+import { decodeEnvelope } from '../../../src/api/protobuf/envelope.ts';
 import { builtInDecoder } from '../../../src/api/schema/load.ts';
 
 /** What kubectl 1.32 sent for `kubectl create configmap one --from-literal=a=b` (field by field, the zero values too). */
@@ -68,7 +68,7 @@ void t.test('bytes that are no message are refused, not believed', (t) => {
     try {
       builtInDecoder().decode('io.k8s.api.core.v1.ConfigMap', raw.subarray(0, length));
     } catch (error) {
-      t.match(error, { name: 'WireError' });
+      t.match(error, { name: 'ProtobufError' });
     }
   }
   t.end();

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { decodeEnvelope } from '../../../src/api/protobuf/decode-object.ts';
+import { decodeEnvelope, encodeEnvelope } from '../../../src/api/protobuf/envelope.ts';
 import { builtInDecoder, builtInEncoder } from '../../../src/api/schema/load.ts';
 
 const container = {
@@ -48,6 +48,7 @@ const OBJECTS: Readonly<Record<string, Record<string, unknown>>> = {
       versions: [
         {
           name: 'v1',
+          subresources: { status: {} },
           schema: {
             openAPIV3Schema: {
               properties: {
@@ -67,9 +68,11 @@ const OBJECTS: Readonly<Record<string, Record<string, unknown>>> = {
 
 void t.test('what is written in protobuf reads as the object that it was', (t) => {
   for (const [definition, object] of Object.entries(OBJECTS)) {
-    const { apiVersion, kind, raw } = decodeEnvelope(builtInEncoder().encode(definition, object) ?? new Uint8Array());
+    const type = { apiVersion: String(object['apiVersion']), kind: String(object['kind']) };
+    const bytes = encodeEnvelope({ ...type, raw: builtInEncoder().encode(definition, object) });
+    const { apiVersion, kind, raw } = decodeEnvelope(bytes);
     t.same({ apiVersion, kind, ...builtInDecoder().decode(definition, raw) }, object, definition);
   }
-  t.equal(builtInEncoder().encode('io.home.v1.Door', {}), undefined, 'custom kinds have no such form');
+  t.equal(builtInEncoder().hasForm('io.home.v1.Door'), false, 'custom kinds have no such form');
   t.end();
 });

@@ -1,7 +1,8 @@
 import { request } from 'node:https';
 import t from 'tap';
-import { decodeEnvelope } from '../../../src/api/protobuf/decode-object.ts';
+import { decodeEnvelope } from '../../../src/api/protobuf/envelope.ts';
 import { builtInDecoder } from '../../../src/api/schema/load.ts';
+import { ProtobufReader } from '../../../src/protobuf/protobuf-reader.ts';
 import { startTestCluster } from '../test-cluster.ts';
 
 const accept = 'application/vnd.kubernetes.protobuf';
@@ -39,8 +40,21 @@ void t.test('who takes nothing but protobuf gets it: objects, lists and events',
   });
   const [watched, events] = await get(`${path}?watch=true&fieldSelector=metadata.name=exempt`);
   t.equal(watched, `200 ${accept};stream=watch`);
-  const event = decodeEnvelope(events.subarray(4, 4 + events.readUInt32BE()));
-  t.equal(event.kind, 'WatchEvent');
-  const object = Buffer.from(event.raw).indexOf('k8s\0');
-  t.match(read('FlowSchema', event.raw.subarray(object)), exempt);
+  /** A frame is a WatchEvent without an envelope: `type=1 object=2`, and in that `raw=1`. */
+  const eventOf = (frame: Buffer): [type: string, object: Buffer] => {
+    const event = new ProtobufReader(frame.subarray(4, 4 + frame.readUInt32BE()));
+    t.same(event.tag(), { id: 1, wireType: 2 });
+    const name = event.string();
+    event.tag();
+    const object = new ProtobufReader(event.bytes());
+    object.tag();
+    return [name, object.bytes()];
+  };
+  const [added, object] = eventOf(events);
+  t.equal(added, 'ADDED');
+  t.match(read('FlowSchema', object), exempt);
+  const [failed, status] = eventOf((await get('/api/v1/secrets?watch=true&resourceVersion=1'))[1]);
+  t.equal(failed, 'ERROR');
+  const definition = 'io.k8s.apimachinery.pkg.apis.meta.v1.Status';
+  t.match(builtInDecoder().decode(definition, decodeEnvelope(status).raw), { code: 410, reason: 'Expired' });
 });

@@ -10,6 +10,9 @@ void t.test('negotiate() takes the first clause that can be had, in the order of
   t.match(negotiate('*/*', all), { encoding: 'json', as: 'object' });
   t.match(negotiate('application/yaml', all), { encoding: 'yaml' });
   t.match(negotiate('application/vnd.kubernetes.protobuf,application/json', all), { encoding: 'json' });
+  const typed = { ...all, hasProtobuf: true };
+  t.match(negotiate('application/vnd.kubernetes.protobuf,application/json', typed), { encoding: 'protobuf' });
+  t.match(negotiate('application/json,application/vnd.kubernetes.protobuf', typed), { encoding: 'json' });
   t.match(negotiate('application/json;q=0.5,application/yaml', all), { encoding: 'yaml' });
   t.match(negotiate(TABLES, all), { as: 'Table', version: 'v1' });
   t.match(negotiate(TABLES, { hasTransforms: false }), { as: 'object' });

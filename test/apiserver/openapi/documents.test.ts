@@ -1,12 +1,13 @@
 import t from 'tap';
 import { KINDS } from '../../../src/api/kinds/rows.ts';
 import { loadDefinitions } from '../../../src/api/schema/load.ts';
-import { documentV2 } from '../../../src/apiserver/openapi/document-v2.ts';
+import type { DocumentV2 } from '../../../src/apiserver/openapi/document-v2.ts';
 import { documentV3 } from '../../../src/apiserver/openapi/document-v3.ts';
-import { encodeGnostic, gnosticDocument } from '../../../src/apiserver/openapi/gnostic.ts';
+import { gnosticDocument } from '../../../src/apiserver/openapi/gnostic.ts';
+import { jsonV2, protobufV2 } from '../../../src/apiserver/openapi/pieces-v2.ts';
 
 const definitions = loadDefinitions();
-const v2 = documentV2(KINDS, definitions);
+const v2 = JSON.parse([...jsonV2(KINDS, definitions, [])].join('')) as DocumentV2;
 
 function references(value: unknown): string[] {
   return [...JSON.stringify(value).matchAll(/"\$ref":"([^"]+)"/g)].map(([, target = '']) => target);
@@ -33,7 +34,7 @@ void t.test('a PATCH operation names its kind and takes fieldValidation', (t) =>
 });
 
 void t.test('the protobuf form holds what the JSON form does', (t) => {
-  const decoded = gnosticDocument.decode(encodeGnostic(v2)) as unknown as {
+  const parts = [...protobufV2(KINDS, definitions)].map((one) => gnosticDocument.decode(Buffer.from(one))) as unknown as {
     definitions: {
       additionalProperties: {
         name: string;
@@ -44,6 +45,11 @@ void t.test('the protobuf form holds what the JSON form does', (t) => {
       }[];
     };
     paths: { path: { name: string }[] };
+  }[];
+  // As protobuf merges messages that follow each other.
+  const decoded = {
+    definitions: { additionalProperties: parts.flatMap((one) => one.definitions.additionalProperties) },
+    paths: { path: parts.flatMap((one) => one.paths.path) },
   };
   t.equal(decoded.paths.path.length, Object.keys(v2.paths).length);
   const all = decoded.definitions.additionalProperties;

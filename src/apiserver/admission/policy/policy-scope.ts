@@ -4,8 +4,8 @@ import type { ServedKind } from '../../registry/served-kind.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { type Answers, Budget, type Expression, Scope } from '../expressions.ts';
 
-/** Units that the expressions of one policy may cost together on one request (apiserver pkg/apis/cel/config.go). */
-const COST_MAX = 10_000_000;
+/** Units that the expressions of one policy may cost together on one request: a fifth of upstream's, as for the rules of a kind. */
+const COST_MAX = 2_000_000;
 
 /** `variables`: each is worked out when it is first asked for. */
 class Variables extends CelMap {
