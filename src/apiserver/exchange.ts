@@ -97,8 +97,7 @@ export class Exchange {
     all['content-length'] = sent.length;
     this.writeHead(code, all);
     const { response } = this;
-    if (this.method !== 'HEAD' && 'stream' in response && !response.headersSent)
-      return endAtOnce(response, sent);
+    if (this.method !== 'HEAD' && 'stream' in response && !response.headersSent) return endAtOnce(response, sent);
     if (this.method !== 'HEAD') (response as ServerResponse).write(sent);
     if (this.request.httpVersionMajor === 1 && !this.request.complete) await this.#discardRest();
     response.end();
@@ -110,7 +109,10 @@ export class Exchange {
     const takesGzip = /\bgzip\b/.test(this.headers['accept-encoding']?.toString() ?? '');
     const compresses = takesGzip && weight > GZIP_BYTES_MIN && headers['content-encoding'] === undefined;
     const length = isLong(body) ? {} : { 'content-length': weight };
-    this.writeHead(code, { ...headers, ...(compresses ? { 'content-encoding': 'gzip', vary: 'Accept-Encoding' } : length) });
+    this.writeHead(code, {
+      ...headers,
+      ...(compresses ? { 'content-encoding': 'gzip', vary: 'Accept-Encoding' } : length),
+    });
     const response = this.response as ServerResponse;
     if (this.method === 'HEAD' || response.destroyed) return void response.end();
     this.weight = weight;

@@ -60,9 +60,9 @@ export class ObjectDecoder {
       const readSchemas = definition === SCHEMA && wireType === 2 ? SCHEMA_FIELDS.get(field?.name ?? '') : undefined;
       if (field !== undefined && readSchemas !== undefined) {
         readSchemas(target, field.name, reader.bytes(), (inner) => {
- this.#count();
- return this.#object(SCHEMA, inner, depth);
-});
+          this.#count();
+          return this.#object(SCHEMA, inner, depth);
+        });
         continue;
       }
       if (definition === SUBRESOURCES && field?.name === 'status') target['status'] = {};
@@ -128,7 +128,8 @@ export class ObjectDecoder {
   }
 
   #value(shape: FieldShape, wireType: number, reader: ProtobufReader, depth: number): unknown {
-    if (wireType !== (WIRE_TYPES[shape.type] ?? 2) && !(shape.type === 'string' && wireType === 0)) throw wrongType(wireType);
+    if (wireType !== (WIRE_TYPES[shape.type] ?? 2) && !(shape.type === 'string' && wireType === 0))
+      throw wrongType(wireType);
     switch (shape.type) {
       case 'boolean':
         return reader.bool();
@@ -192,7 +193,8 @@ function special(type: 'quantity' | 'int-or-string' | 'time' | 'micro-time' | 'a
 
 function timeText(numbers: ReadonlyMap<number, number>, isMicro: boolean): string {
   const [unix = 0, nanos = 0] = [numbers.get(1), numbers.get(2)];
-  if (unix < SECONDS_MIN || unix > SECONDS_MAX || nanos < 0 || nanos >= 1e9) throw new ProtobufError('time out of range');
+  if (unix < SECONDS_MIN || unix > SECONDS_MAX || nanos < 0 || nanos >= 1e9)
+    throw new ProtobufError('time out of range');
   const seconds = new Date(unix * 1000).toISOString().slice(0, 19);
   if (!isMicro) return `${seconds}Z`;
   const micros = Math.floor(nanos / 1000);

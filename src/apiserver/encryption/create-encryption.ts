@@ -14,6 +14,7 @@ import type { Provider } from './provider.ts';
 import { rewriteValues } from './rewrite-values.ts';
 import { RingCodec } from './ring-codec.ts';
 import { type EncryptionOptions, runEncryption } from './run-encryption.ts';
+import { loadSecretBox } from './secretbox.ts';
 
 /** How this server's values are encrypted. */
 export interface Encryption {
@@ -36,6 +37,7 @@ export async function createEncryption(
   const ring = cipher === undefined ? PLAIN : new RingCodec(client, cipher);
   const own = cipher === undefined ? {} : { cipher };
   if (providerConfigFile === undefined) return { codec: ring, ...own };
+  await loadSecretBox(); // the file may name it at any later time
   const rules = await followFile(providerConfigFile, parseEncryption, log);
   return { codec: new FileCodec(rules, ring), rules, ...own };
 }

@@ -52,7 +52,10 @@ export function formatOf({ exchange, kind }: Endpoint): ResponseFormat {
   return negotiate(headers.accept, {
     hasTransforms: kind.storagePrefix !== '',
     // The audit log records bodies as JSON: it gets them where the client takes that too.
-    hasProtobuf: kind.isCustom !== true && builtInEncoder().hasForm(definitionOf(kind)) && !(exchange.bodies?.hasResponse === true && /json|\*/.test(headers.accept ?? '')),
+    hasProtobuf:
+      kind.isCustom !== true &&
+      builtInEncoder().hasForm(definitionOf(kind)) &&
+      !(exchange.bodies?.hasResponse === true && /json|\*/.test(headers.accept ?? '')),
     isPretty,
   });
 }

@@ -46,7 +46,9 @@ export class ObjectEncoder {
 
   cached(object: CachedObject): AnswerBody {
     const { format, view } = this.#options;
-    return format.encoding === 'protobuf' ? cachedInProtobuf(object, view) : inEncoding(this.#cachedJson(object), format);
+    return format.encoding === 'protobuf'
+      ? cachedInProtobuf(object, view)
+      : inEncoding(this.#cachedJson(object), format);
   }
 
   /** A long list is made item by item while it is sent. @throws StatusError NotAcceptable */
@@ -121,7 +123,8 @@ export class ObjectEncoder {
     const object = { kind: view.kind.kind, apiVersion: view.apiVersion, metadata };
     const apiVersion = `meta.k8s.io/${format.version}`;
     if (format.as === 'object') return this.#eventOf('BOOKMARK', object);
-    if (format.as !== 'Table') return this.#eventOf('BOOKMARK', { kind: 'PartialObjectMetadata', apiVersion, metadata });
+    if (format.as !== 'Table')
+      return this.#eventOf('BOOKMARK', { kind: 'PartialObjectMetadata', apiVersion, metadata });
     const rows = [{ cells: [], object }];
     return this.#eventOf('BOOKMARK', { kind: 'Table', apiVersion, metadata, columnDefinitions: [], rows });
   }
@@ -134,7 +137,9 @@ export class ObjectEncoder {
   #json(object: UnknownObject): string {
     const { as } = this.#options.format;
     if (as === 'PartialObjectMetadataList') throw this.#notAcceptable('not a list', '');
-    return JSON.stringify(as === 'object' ? object : as === 'Table' ? this.#table(object, true) : this.#partial(object));
+    return JSON.stringify(
+      as === 'object' ? object : as === 'Table' ? this.#table(object, true) : this.#partial(object),
+    );
   }
 
   #cachedJson(object: CachedObject): string {

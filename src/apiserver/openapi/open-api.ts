@@ -94,7 +94,12 @@ export class OpenApi {
     if (!isJsonAccepted(exchange.headers.accept))
       throw new StatusError('NotAcceptable', `only the following media types are accepted: ${JSON_TYPE}`);
     const build = (): Piece[] => [JSON.stringify(documentV3(kinds, definitionsOf(kinds)))];
-    await send(exchange, await this.#document(`v3 ${path}`, own, build), JSON_TYPE, hash === null ? undefined : IMMUTABLE);
+    await send(
+      exchange,
+      await this.#document(`v3 ${path}`, own, build),
+      JSON_TYPE,
+      hash === null ? undefined : IMMUTABLE,
+    );
     return true;
   }
 

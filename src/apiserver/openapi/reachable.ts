@@ -3,7 +3,11 @@ import type { Definition, Definitions, Property } from '../../api/schema/definit
 const REF = '#/definitions/';
 
 /** The definitions named and all that they refer to, by name. @param known are left out, with all behind them */
-export function reachable(definitions: Definitions, names: Iterable<string>, known?: ReadonlySet<string>): Record<string, Definition> {
+export function reachable(
+  definitions: Definitions,
+  names: Iterable<string>,
+  known?: ReadonlySet<string>,
+): Record<string, Definition> {
   const found: Record<string, Definition> = {};
   const waiting = [...names];
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {

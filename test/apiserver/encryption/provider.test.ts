@@ -1,6 +1,8 @@
 import t from 'tap';
 import { createProvider } from '../../../src/apiserver/encryption/provider.ts';
-import { openBox, sealBox } from '../../../src/apiserver/encryption/secretbox.ts';
+import { loadSecretBox, openBox, sealBox } from '../../../src/apiserver/encryption/secretbox.ts';
+
+await loadSecretBox();
 
 // The example of https://cr.yp.to/highspeed/naclcrypto-20090310.pdf, sections 8 to 10.
 const KEY = Buffer.from('1b27556473e985d462cd51197a9a46c76009549eac6474f206c4ee0844f68389', 'hex');

@@ -34,7 +34,9 @@ void t.test('a PATCH operation names its kind and takes fieldValidation', (t) =>
 });
 
 void t.test('the protobuf form holds what the JSON form does', (t) => {
-  const parts = [...protobufV2(KINDS, definitions)].map((one) => gnosticDocument.decode(Buffer.from(one))) as unknown as {
+  const parts = [...protobufV2(KINDS, definitions)].map((one) =>
+    gnosticDocument.decode(Buffer.from(one)),
+  ) as unknown as {
     definitions: {
       additionalProperties: {
         name: string;
