@@ -15,7 +15,7 @@
 
 - name: Address of the API is no board's own
   ansible.builtin.assert:
-    that: bramble_api_address != ansible_host | default(inventory_hostname)
+    that: bramble_api_address | default('') != ansible_host | default(inventory_hostname)
     quiet: true
     fail_msg: >-
       bramble_api_address is the address of {{ inventory_hostname }}: it must be one that nothing in your network has.

@@ -1,5 +1,5 @@
 # Copy to inventory.yml and write down your boards. Every variable there is stands, with its meaning, in
-# roles/*/defaults/main.yml.
+# docs/settings.md.
 all:
   vars:
     ansible_user: pi # the user that you made in Raspberry Pi Imager

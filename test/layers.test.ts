@@ -2,8 +2,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 
-/** What every part may import: Kubernetes' objects, and what a process is made of. */
-const GROUND = ['api', 'process'];
+/** What every part may import: Kubernetes' objects, the table of settings, and what a process is made of. */
+const GROUND = ['api', 'settings', 'process'];
 /** The parts, which meet in the API and never import each other. */
 const PARTS = [
   'apiserver',
@@ -43,11 +43,11 @@ const LAYERS: Record<string, readonly string[]> = {
   ingress: [...ON_BOARD, 'pki'],
   provisioner: ON_BOARD,
   health: ON_BOARD,
-  bootstrap: [...ON_BOARD, 'pki', 'settings', 'store'],
-  shelf: [...ON_BOARD, 'pki', 'settings', 'images', 'bootstrap', 'provisioner', 'health'],
-  board: [...ON_BOARD, ...PARTS, 'pki', 'settings', 'store', 'bootstrap', 'shelf'],
+  bootstrap: [...ON_BOARD, 'pki', 'store'],
+  shelf: [...ON_BOARD, 'pki', 'images', 'bootstrap', 'provisioner', 'health'],
+  board: [...ON_BOARD, ...PARTS, 'pki', 'store', 'bootstrap', 'shelf'],
   rack: ['process', 'host', 'images'],
-  cli: [...ON_BOARD, ...PARTS, 'pki', 'settings', 'store', 'bootstrap', 'shelf', 'board', 'rack'],
+  cli: [...ON_BOARD, ...PARTS, 'pki', 'store', 'bootstrap', 'shelf', 'board', 'rack'],
 };
 /** Folders that start the store; all others know its client alone. */
 const STORE_OWNERS = ['store', 'board', 'cli'];

@@ -71,6 +71,13 @@ export function parseYamlDocuments(text: string): unknown[] {
   return construct(text, eventsOf(text, Infinity), false).filter((one) => one !== null && one !== undefined);
 }
 
+/** The one document of a text, with every scalar as it was typed: `NO` and `007` stay texts. @throws as parseYaml */
+export function parseYamlTexts(text: string): unknown {
+  const schema = new Schema([strTag, seqTag, mapTag, mergeTag]);
+  const events = eventsOf(text);
+  return theOne(withoutText(() => constructFromEvents(events, { source: text, schema })));
+}
+
 /** A document that any YAML reader gives back as it was. */
 export function formatYaml(value: unknown): string {
   return dump(value, { noRefs: true, lineWidth: -1, quoteStyle: 'double', flowLevel: BLOCK_DEPTH_MAX });

@@ -259,7 +259,7 @@ async function networkSettings(board: Board, signal: AbortSignal): Promise<void>
   const client = localClient(board, 'admin', userAgent('settings'));
   const log = board.log.part('settings');
   try {
-    await runSettingsPublisher({ client, file: board.files.networkSettings, clock: systemClock, log }, signal);
+    await runSettingsPublisher({ client, files: board.files, clock: systemClock, log }, signal);
   } finally {
     client.close();
   }

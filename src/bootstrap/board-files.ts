@@ -3,8 +3,10 @@ import { join } from 'node:path';
 /** Where everything that Bramble keeps on a board lies. */
 export interface BoardFiles {
   readonly config: string;
-  /** On control boards: what the inventory says of the home's network. */
+  /** On control boards: the cluster's settings as the playbook wrote them last. */
   readonly networkSettings: string;
+  /** That file as it was when the cluster last took it over. */
+  readonly networkSettingsPublished: string;
   readonly data: string;
   readonly pki: string;
   readonly store: string;
@@ -24,6 +26,7 @@ export function boardFiles(root = '/'): BoardFiles {
   return {
     config: join(root, 'etc/bramble/config.yaml'),
     networkSettings: join(root, 'etc/bramble/network.yaml'),
+    networkSettingsPublished: join(data, 'network.yaml.published'),
     data,
     pki: join(data, 'pki'),
     store: join(data, 'store'),

@@ -12,8 +12,13 @@ import { registerInventoryCommand } from './inventory-command.ts';
 import { registerStatusCommand } from './status-command.ts';
 import { registerTwinCommands } from './twin/twin-commands.ts';
 
-/** What people type: one subcommand per part, and those for the rack. */
+/** Runs the command that the process's arguments name. */
 export async function runCommandLine(): Promise<void> {
+  await commandLine().parseAsync();
+}
+
+/** All commands: those for a cluster, one per part, and those for the rack. */
+export function commandLine(): Command {
   const program = new Command('bramble').description('Kubernetes for a shelf of Raspberry Pis');
   // What stands behind a command's name is that command's, also where an outer one has a flag of the same name.
   program.enablePositionalOptions();
@@ -29,5 +34,5 @@ export async function runCommandLine(): Promise<void> {
   registerDrainCommands(program);
   registerTwinCommands(program);
   registerRackCommands(program);
-  await program.parseAsync();
+  return program;
 }

@@ -8,6 +8,11 @@ rack=$1 board=$2 base=$3 checkout=$4
 shift 4
 cd "$rack/boards/$board" # relative paths below, since a mount option could hold no comma or colon
 mount -t overlay overlay -o "lowerdir=../../base/$base,upperdir=upper,workdir=work" root
+# As on a real board, /opt/bramble is a link, which an upgrade turns to another release.
+if [ ! -L root/opt/bramble ]; then
+  [ ! -d root/opt/bramble ] || rmdir root/opt/bramble
+  ln -s /opt/checkout root/opt/bramble
+fi
 
 boot() {
   # Entered by a shell that becomes nspawn: this one stays outside, since a v2 group with children holds no process.
@@ -16,7 +21,7 @@ boot() {
     for group; do echo 0 >"$group/cgroup.procs"; done
     # A checkout has the rack itself inside; an installed package has not.
     set --
-    [ ! -d "$checkout/.rack" ] || set -- --tmpfs=/opt/bramble/.rack:mode=0555
+    [ ! -d "$checkout/.rack" ] || set -- --tmpfs=/opt/checkout/.rack:mode=0555
     exec systemd-nspawn --quiet --boot --console=pipe --directory="$dir/root" \
       --machine="bramble-$machine" --hostname="$machine" --register=no --keep-unit \
       --network-bridge=rack0 --resolv-conf=off --timezone=off --link-journal=no \
@@ -24,7 +29,7 @@ boot() {
       --bind="$dir/persistent/containerd:/var/lib/containerd" \
       --bind="$dir/persistent/kubelet:/var/lib/kubelet" \
       --bind="$dir/persistent/bramble:/var/lib/bramble" \
-      --bind-ro="$checkout:/opt/bramble:norbind" "$@"' \
+      --bind-ro="$checkout:/opt/checkout:norbind" "$@"' \
     sh "$board" "$PWD" "$checkout" "$@"
 }
 

@@ -1,110 +1,72 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText } from '../api/decode-text.ts';
 import { errorText } from '../api/error-text.ts';
-import { addressCount, formatIpv4, holdsIpv4, parseIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
-import type { Taint } from '../api/objects.ts';
-import { parseYaml } from '../api/yaml.ts';
-import { parsePool } from '../api/address-pool.ts';
-import { checkSchema } from './check-schema.ts';
-import { SHELF_SCHEMA } from './shelf-schema.ts';
+import { parseYamlTexts } from '../api/yaml.ts';
+import { readValue } from './schema.ts';
+import type { Settings } from './settings-table.ts';
+import { checkTogether } from './shelf-checks.ts';
+import { shelfSchema } from './shelf-schema.ts';
 
-/** A board of bramble.yaml. */
-export interface ShelfBoard {
+/** A board of bramble.yaml. Its settings take the place of those at the top of the file. */
+export interface ShelfBoard extends Settings {
   readonly role: 'control' | 'worker';
-  readonly address?: string;
-  readonly interface?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly taints?: readonly Taint[];
 }
 
-/** bramble.yaml: what shelf-schema.ts describes. */
-export interface ShelfFile {
+/** bramble.yaml: the settings that are written in it, without defaults. */
+export interface ShelfFile extends Settings {
   readonly boards: Readonly<Record<string, ShelfBoard>>;
-  readonly api?: string;
-  readonly loadBalancer?: string;
-  readonly network?: string;
-  readonly user?: string;
-  readonly sshKeys?: readonly string[];
-  readonly timezone?: string;
-  readonly wifi?: { readonly name: string; readonly password: string; readonly country: string };
-  readonly release?: string;
-  readonly clusterName?: string;
-  readonly clusterCidr?: string;
-  readonly serviceCidr?: string;
 }
-
-const CONTROL_COUNTS = [1, 3, 5];
 
 /** Reads and checks the file. @throws Error that names all that is wrong, one a line */
 export async function loadShelfFile(path: string): Promise<ShelfFile> {
+  let text: string;
   let value: unknown;
   try {
-    value = parseYaml(decodeText(await readFile(path)));
+    text = decodeText(await readFile(path));
+    value = parseYamlTexts(text);
   } catch (error) {
-    throw new Error(`${path} cannot be read: ${errorText(error)}`, { cause: error });
+    // oxlint-disable-next-line preserve-caught-error -- the cause may quote a password
+    throw new Error(`${path} cannot be read: ${withoutQuote(errorText(error))}`);
   }
-  const wrong = checkShelfFile(value);
-  if (wrong.length > 0) throw new Error([`${path} cannot be used:`, ...wrong.map((one) => `  ${one}`)].join('\n'));
-  return value as ShelfFile;
+  const { shelf, wrong } = readShelf(value);
+  const all = [...cutValues(text), ...wrong];
+  if (shelf !== undefined && all.length === 0) return shelf;
+  throw new Error([`${path} cannot be used:`, ...all.map((one) => `  ${one}`)].join('\n'));
 }
 
-/** All that is wrong with what was read: first each value by itself, and once these are right what they are together. */
-export function checkShelfFile(value: unknown): readonly string[] {
-  const wrong = checkSchema(value, SHELF_SCHEMA);
-  if (wrong.length > 0) return wrong;
-  const shelf = value as ShelfFile;
-  const control = Object.values(shelf.boards).filter(({ role }) => role === 'control').length;
-  const count = `boards: 1, 3 or 5 must have the role control, so that a majority can go on: got ${control}`;
-  return [...(CONTROL_COUNTS.includes(control) ? [] : [count]), ...checkAddresses(shelf)];
+/** The shelf, or all that is wrong: first each value by itself, and once these are right what they are together. */
+export function readShelf(value: unknown): { shelf: ShelfFile | undefined; wrong: readonly string[] } {
+  const wrong: string[] = [];
+  const shelf = readValue(value, shelfSchema(), '', { wrong, isStrict: true }) as ShelfFile | undefined;
+  if (shelf !== undefined) wrong.push(...checkTogether(shelf));
+  return { shelf: wrong.length === 0 ? shelf : undefined, wrong };
 }
 
-/** Each address has one use, and lies where it can be reached. */
-function checkAddresses(shelf: ShelfFile): readonly string[] {
-  const {
-    boards,
-    api,
-    network,
-    loadBalancer = '',
-    clusterCidr = '10.244.0.0/16',
-    serviceCidr = '10.96.0.0/12',
-  } = shelf;
-  const pool = parsePool(loadBalancer);
-  const uses = [
-    ...Object.entries(boards).map(([name, { address }]) => [`boards.${name}.address`, address] as const),
-    ['api', api] as const,
-  ].flatMap(([place, address]) => (address === undefined ? [] : [{ place, address }]));
-  const edges = pool.ranges.flatMap(({ first, last }) =>
-    [first, last].map((number) => ({ place: 'loadBalancer', address: formatIpv4(number) })),
-  );
-  const errors = pool.wrong.map(
-    (part) => `loadBalancer: must be addresses such as 192.168.1.200-192.168.1.219: got ${JSON.stringify(part)}`,
-  );
-  for (const [at, { place, address }] of uses.entries()) {
-    const other = uses.slice(0, at).find((one) => one.address === address);
-    if (other !== undefined) errors.push(`${place}: ${address} is the address of ${other.place}, too`);
-    const number = parseIpv4(address) ?? 0;
-    if (pool.ranges.some(({ first, last }) => first <= number && number <= last))
-      errors.push(`${place}: ${address} is one of loadBalancer, too`);
-  }
-  for (const { place, address } of [...uses, ...edges]) {
-    for (const [setting, cidr] of Object.entries({ clusterCidr, serviceCidr }))
-      if (isIn(address, cidr)) errors.push(`${place}: ${address} lies in ${cidr}: set another ${setting}`);
-    if (network !== undefined && !isIn(address, network))
-      errors.push(`${place}: ${address} is outside your network ${network}`);
-    else if (network !== undefined && isEdge(address, network))
-      errors.push(`${place}: ${address} is the first or last of ${network}, which no machine can have`);
-  }
-  return errors;
+/** The settings of one board: its own, and those at the top of the file. */
+export function settingsOfBoard({ boards, ...top }: ShelfFile, name: string): Settings {
+  return { ...top, ...boards[name] };
 }
 
-function isIn(address: string, cidr: string): boolean {
-  const parsed = parseIpv4Cidr(cidr);
-  return parsed !== undefined && holdsIpv4(parsed, address);
+/** The control board that founds the cluster. */
+export function founderOf({ founder, boards }: ShelfFile): string | undefined {
+  return founder ?? Object.keys(boards).find((name) => boards[name]?.role === 'control');
 }
 
-function isEdge(address: string, cidr: string): boolean {
-  const parsed = parseIpv4Cidr(cidr);
-  if (parsed === undefined || parsed.prefixLength > 30) return false;
-  const index = (parseIpv4(address) ?? 0) - parsed.base;
-  return index === 0 || index === addressCount(parsed) - 1;
+/** YAML's messages quote unknown tags and aliases, and a password that begins with `!` or `*` is read as one. */
+function withoutQuote(message: string): string {
+  const position = /\(\d+:\d+\)$/.exec(message)?.[0];
+  if (position === undefined || !/\b(tag|alias|anchor)\b/.test(message)) return message;
+  return `a value that begins with "!", "*" or "&" needs quotes around it ${position}`;
+}
+
+/** Passwords and Wi-Fi names of which YAML drops a part without a word: `correct horse #42`, `&more words`. */
+const CUT = /(?:^|[\s{,])(?:(password):\s+(?:[&!]|(?:[^\s'"][^}]*\s)?#\S)|(name):\s+(?:[&!]|[^\s'"][^,}]*\s#\d))/;
+
+function cutValues(text: string): readonly string[] {
+  return text.split(/\r\n?|\n/).flatMap((line, index) => {
+    const found = /^\s*#/.test(line) ? null : CUT.exec(line);
+    if (found === null) return [];
+    const advice = 'put quotes around it, or a space after the "#" of a comment';
+    return [`wifi.${found[1] ?? found[2]} (line ${index + 1}): YAML would drop a part of it: ${advice}`];
+  });
 }

@@ -1,4 +1,4 @@
-import { mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -9,35 +9,45 @@ import { silentLog } from '../../src/process/log.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
 
-void t.test('the settings written last count, and what a person changed since stays', async (t) => {
+const RELEASED = join(import.meta.dirname, '../testdata/released/0.2.0/network.yaml');
+
+void t.test("only a change of a board's own file changes the cluster's settings", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'bramble-settings-'));
   t.teardown(async () => rm(folder, { recursive: true }));
   const client = createFakeApiClient();
   const { namespace, name } = NETWORK_SETTINGS;
-  const pool = async (): Promise<string | undefined> =>
-    (await client.get(configMaps, namespace, name)).data?.['loadBalancerAddresses'];
-  const file = join(folder, 'network.yaml');
-  /** One control board with the file as written then. */
-  const publish = async (addresses: string, writtenSeconds: number): Promise<void> => {
-    await writeFile(file, `loadBalancerAddresses: "${addresses}"\n`);
-    await utimes(file, writtenSeconds, writtenSeconds);
+  const settings = async (): Promise<object> => {
+    const { data = {} } = await client.get(configMaps, namespace, name);
+    return Object.fromEntries(Object.entries(data).filter(([, text]) => text !== ''));
+  };
+  /** A control board starts with this file. */
+  const start = async (board: string, text: string): Promise<void> => {
+    const files = { networkSettings: join(folder, board), networkSettingsPublished: join(folder, `${board}.old`) };
+    await writeFile(files.networkSettings, text);
     const clock = createFakeClock();
     const stop = new AbortController();
-    const running = runSettingsPublisher({ client, file, clock, log: silentLog }, stop.signal);
+    const running = runSettingsPublisher({ client, files, clock, log: silentLog }, stop.signal);
     while (clock.sleeping === 0) await new Promise((resolve) => setImmediate(resolve));
     stop.abort();
     await running;
   };
+  const released = await readFile(RELEASED, 'utf8');
+  const dnsRecords = 'nas.home 192.168.1.5 192.168.1.6\n';
+  const first = { loadBalancerAddresses: '192.168.1.200-192.168.1.219', dnsRecords };
 
-  await publish('10.0.0.1', 1000);
-  t.equal(await pool(), '10.0.0.1');
-  await publish('10.0.0.2', 2000);
-  t.equal(await pool(), '10.0.0.2');
-  await publish('10.0.0.1', 1000);
-  t.equal(await pool(), '10.0.0.2', 'a board that was off has an older file');
+  await start('c1', released);
+  await start('c2', released);
+  t.same(await settings(), first, 'the first file founds them');
 
-  const changed = await client.get(configMaps, namespace, name);
-  await client.update(configMaps, { ...changed, data: { loadBalancerAddresses: '10.0.0.3' } });
-  await publish('10.0.0.2', 2000);
-  t.equal(await pool(), '10.0.0.3');
+  const acmeEmail = 'ann@example.org';
+  await client.patch(configMaps, NETWORK_SETTINGS, { type: 'merge', body: { data: { acmeEmail } } });
+  await start('new-card', 'loadBalancerAddresses: "10.0.0.1"\nacmeEmail: ""\ndnsRecords: ""\n');
+  t.same(await settings(), { ...first, acmeEmail }, 'a new card erases nothing');
+
+  await start('c1', JSON.stringify({ loadBalancerAddresses: '10.0.0.2' }));
+  const changed = { loadBalancerAddresses: '10.0.0.2', acmeEmail };
+  t.same(await settings(), changed, 'the playbook changed one variable and removed one; what `apply` set stays');
+
+  await start('c2', released);
+  t.same(await settings(), changed, 'a board that was off has the old file');
 });

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
-import { checkShelfFile, loadShelfFile } from '../../src/settings/shelf-file.ts';
+import { loadShelfFile, readShelf } from '../../src/settings/shelf-file.ts';
 import { shelfInventory } from '../../src/settings/shelf-inventory.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../ansible/bramble-example.yaml');
@@ -40,7 +40,7 @@ const REFUSED: readonly (readonly [value: unknown, problem: string])[] = [
 
 void t.test('what cannot work is refused with its place', (t) => {
   for (const [value, problem] of REFUSED) {
-    const [first = ''] = checkShelfFile(value);
+    const [first = ''] = readShelf(value).wrong;
     t.equal(first.slice(0, problem.length), problem);
   }
   t.end();

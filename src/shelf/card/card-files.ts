@@ -23,7 +23,8 @@ const CARD = '/boot/firmware/bramble';
 /** Files of the boot partition, by path: settings for cloud-init or in its place, and what the playbook is run with. */
 export function cardFiles(board: BoardOfCard): Readonly<Record<string, string>> {
   const { shelf, name, nowMs, keys, hasCloudInit } = board;
-  const inventory = shelfInventory({ ...shelf, release: `${CARD}/release.tar.gz` }, '/', {
+  const inventory = shelfInventory(shelf, '/', {
+    bramble_release: `${CARD}/release.tar.gz`,
     // It runs as root already.
     ansible_become: false,
     bramble_image_archive: `${CARD}/images.tar`,

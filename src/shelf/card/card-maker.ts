@@ -7,7 +7,7 @@ import { ociArchive } from '../../images/oci-archive.ts';
 import { pauseImage } from '../../images/pause-image.ts';
 import { PACKAGE_FOLDER } from '../../host/package-folder.ts';
 import type { Progress } from '../progress.ts';
-import { loadShelfFile, type ShelfFile } from '../../settings/shelf-file.ts';
+import { founderOf, loadShelfFile, type ShelfFile } from '../../settings/shelf-file.ts';
 import { addSharedFiles, checkTools, makeImageOf, openCardImage } from './card-image.ts';
 import {
   clusterServes,
@@ -82,7 +82,7 @@ export async function openCardMaker(flags: CardFlags, work: string, progress: Pr
       throw new Error(`${source} cannot be used: ${why}`, { cause: error });
     }
   });
-  const [founder] = Object.entries(shelf.boards).find(([, { role }]) => role === 'control') ?? [];
+  const founder = founderOf(shelf);
   return {
     shelf,
     kubeconfig,

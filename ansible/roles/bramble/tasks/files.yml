@@ -9,8 +9,9 @@
     mode: '0700'
 
 - name: Board knows its name, role and token
-  ansible.builtin.template:
-    src: config.yaml.j2
+  ansible.builtin.copy:
+    content: |
+      {{ bramble_files.config }}token: "{{ bramble_token }}"
     dest: /etc/bramble/config.yaml
     mode: '0600'
   register: bramble_config

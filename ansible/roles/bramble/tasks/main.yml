@@ -4,6 +4,20 @@
   ansible.builtin.include_tasks: release.yml
   when: bramble_release != ''
 
+# By the release that is to run, and before anything changes: it names each variable that is wrong.
+- name: Files of the board's settings are known
+  ansible.builtin.command:
+    argv:
+      - '{{ bramble_program_dir }}/node_modules/node-linux-{{ bramble_arch }}/bin/node'
+      - '{{ bramble_program_dir }}/dist/src/main.js'
+      - configure
+      - '{{ inventory_hostname }}'
+      - '{{ bramble_role }}'
+    stdin: "{{ dict(bramble_set | zip(query('ansible.builtin.vars', *bramble_set))) | to_json }}"
+  register: bramble_configured
+  changed_when: false
+  check_mode: false
+
 - name: Start of the board's parts is known
   ansible.builtin.command: # noqa: command-instead-of-module
     cmd: systemctl show --value --property=ExecMainStartTimestampMonotonic bramble-join
@@ -62,10 +76,19 @@
   ansible.builtin.include_tasks: run.yml
   when: bramble_is_current | bool
 
+# The board publishes the difference between this copy and the new file. Releases before 0.3.0 kept no such copy.
+- name: Control board remembers the settings that it published
+  ansible.builtin.shell:
+    cmd: cp /etc/bramble/network.yaml /var/lib/bramble/network.yaml.published
+    creates: /var/lib/bramble/network.yaml.published
+    removes: /etc/bramble/network.yaml
+  changed_when: false
+  when: bramble_role == 'control' and bramble_serves | bool
+
 # Taken in at once, without a restart.
-- name: Control board knows the home's network
-  ansible.builtin.template:
-    src: network.yaml.j2
+- name: Control board knows the cluster's settings
+  ansible.builtin.copy:
+    content: '{{ bramble_files.network }}'
     dest: /etc/bramble/network.yaml
     mode: '0600'
   when: bramble_role == 'control'

@@ -8,8 +8,8 @@
   when: bramble_release != ''
 
 - name: Command is in place
-  ansible.builtin.template:
-    src: bramble.j2
+  ansible.builtin.copy:
+    src: bramble
     dest: /usr/local/bin/bramble
     mode: '0755'
   register: bramble_command

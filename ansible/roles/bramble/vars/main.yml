@@ -4,6 +4,10 @@ bramble_units: >-
      + (['bramble-store.service', 'bramble-server.service'] if bramble_role == 'control' else []) }}
 bramble_release_path: "{{ bramble_release if bramble_release is abs else playbook_dir ~ '/' ~ bramble_release }}"
 bramble_release_dir: '/opt/bramble-{{ bramble_release_file.stat.checksum[:12] }}'
+bramble_program_dir: "{{ bramble_release_dir if bramble_release != '' else '/opt/bramble' }}"
+# The variables of settings that this board has. `npm run reference` writes the list from the table of settings.
+bramble_set: "{{ query('ansible.builtin.varnames', '^bramble_') | intersect(lookup('ansible.builtin.file', 'variables.txt').split()) }}"
+bramble_files: '{{ bramble_configured.stdout | from_json }}'
 # As Node names it; board_architecture is of the role before.
 bramble_arch: "{{ {'amd64': 'x64'}.get(board_architecture.stdout, board_architecture.stdout) }}"
 # Control boards that have the cluster's keys, and those that could not be asked.

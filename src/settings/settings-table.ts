@@ -1,0 +1,277 @@
+import type { Schema } from './schema.ts';
+import type { Setting } from './setting.ts';
+import * as is from './setting-types.ts';
+
+/** Every setting, by its name in bramble.yaml. README.md says how to add one. */
+export const SETTINGS = {
+  // The cluster's addresses.
+  api: {
+    scope: 'board',
+    place: 'top',
+    type: is.ADDRESS,
+    variable: 'bramble_api_address',
+    key: 'addresses.api',
+    about:
+      'A free address for the Kubernetes API, outside the range that your router gives out. One control board at a time holds it. Without it, clients name a board.',
+  },
+  apiNames: {
+    scope: 'board',
+    place: 'top',
+    type: is.listOf(is.HOST),
+    default: [],
+    about: "More names and addresses by which clients reach the API, such as a router's, for its certificate.",
+  },
+  loadBalancer: {
+    scope: 'cluster',
+    type: is.POOL,
+    default: '',
+    variable: 'bramble_load_balancer_addresses',
+    key: 'loadBalancerAddresses',
+    about:
+      'Free addresses for Services of type LoadBalancer: ranges, networks or single addresses, separated by commas.',
+  },
+  clusterName: {
+    scope: 'board',
+    place: 'top',
+    type: is.DOTTED_NAME,
+    default: 'bramble',
+    about: 'Tells two clusters in one network apart.',
+  },
+  clusterCidr: {
+    scope: 'board',
+    place: 'top',
+    isFixed: true,
+    type: is.NETWORK,
+    default: '10.244.0.0/16',
+    about: 'Addresses of pods. They must be unused in your network.',
+  },
+  serviceCidr: {
+    scope: 'board',
+    place: 'top',
+    isFixed: true,
+    type: is.NETWORK,
+    default: '10.96.0.0/12',
+    about: 'Addresses of Services. They must be unused in your network.',
+  },
+  clusterDomain: {
+    scope: 'board',
+    place: 'top',
+    isFixed: true,
+    type: is.DOTTED_NAME,
+    default: 'cluster.local',
+    about: 'The DNS domain of Services and pods.',
+  },
+
+  // Names and certificates.
+  dnsRecords: {
+    scope: 'cluster',
+    type: is.ADDRESSES_BY_NAME,
+    default: {},
+    about: 'Names that pods find beside those of your resolver, as `{ nas.home: 192.168.1.5 }`.',
+  },
+  dnsForwarders: {
+    scope: 'cluster',
+    type: is.ADDRESSES_BY_NAME,
+    default: {},
+    about: 'Resolvers for domains that your own does not know, as `{ fritz.box: 192.168.178.1 }`.',
+  },
+  acmeEmail: {
+    scope: 'cluster',
+    type: is.EMAIL,
+    default: '',
+    about:
+      "Switches on public certificates for Ingresses with `spec.tls`. The authority gets this address, and you agree to its terms. Your router must forward port 80, unless `acmeDnsHook` is set.",
+  },
+  acmeDirectory: {
+    scope: 'cluster',
+    type: is.WEB_ADDRESS,
+    default: '',
+    about: "The ACME directory of another authority than Let's Encrypt.",
+  },
+  acmeDnsHook: {
+    scope: 'cluster',
+    type: is.secret(is.WEB_ADDRESS),
+    default: '',
+    about: "Proves hosts by DNS: a program of yours that writes the records, called as by lego's `httpreq`.",
+  },
+  acmeAuthority: {
+    scope: 'cluster',
+    type: is.CERTIFICATES,
+    default: '',
+    about: "The authority that signed the directory's own certificate, for an ACME server at home.",
+  },
+
+  // The API server.
+  apiServerFlags: {
+    scope: 'board',
+    type: is.listOf(is.text('a flag such as --oidc-client-id=bramble', (flag) => /^\S.*$/.test(flag))),
+    default: [],
+    variable: 'bramble_apiserver_flags',
+    about:
+      'Flags of kube-apiserver for control boards; `bramble apiserver --help` lists them. Files that they name must be on every control board.',
+  },
+
+  // A board's Node.
+  nodeAddress: {
+    scope: 'board',
+    place: 'board',
+    type: is.ADDRESS,
+    key: 'addresses.node',
+    about: "The address that the cluster uses, for a board that has several. Default: that of the board's interface.",
+  },
+  interface: {
+    scope: 'board',
+    type: is.INTERFACE,
+    about: 'The interface that the cluster uses. Default: that of the default route.',
+  },
+  labels: {
+    scope: 'board',
+    type: is.LABELS,
+    default: {},
+    about: "Labels of the board's Node, for `nodeSelector`.",
+  },
+  taints: {
+    scope: 'board',
+    type: is.listOf(is.TAINT),
+    about:
+      "Taints of the board's Node, as `[{ key: dedicated, value: db, effect: NoSchedule }]`. Control boards keep ordinary pods away unless this is `[]`.",
+  },
+  evictionHard: {
+    scope: 'board',
+    type: is.THRESHOLDS,
+    about:
+      "Pods are evicted when less than this is left. Default: upstream's, 100Mi of memory, 10 % of the disk, 15 % of the images' disk and 5 % of inodes.",
+  },
+  allowedUnsafeSysctls: {
+    scope: 'board',
+    type: is.listOf(is.text('a sysctl such as net.ipv4.ip_forward', (name) => /^[a-z][-\w./]*\*?$/.test(name))),
+    default: [],
+    about: 'Sysctls that pods may set for themselves beside the safe ones. VPN servers ask for `net.ipv4.ip_forward`.',
+  },
+  restartSeconds: {
+    scope: 'board',
+    type: is.whole(0, 86_400),
+    key: 'watchdogSeconds',
+    about:
+      "Seconds within which a hung board is certain to have restarted; fencing counts on it, and 0 switches fencing off. Default: the time of the board's watchdog, or 0 with one control board.",
+  },
+
+  // The operating system.
+  watchdogSeconds: {
+    scope: 'system',
+    type: is.whole(0, 86_400),
+    default: 60,
+    about: 'Seconds after which the hardware watchdog restarts a board whose systemd hangs; 0 leaves it as it is.',
+  },
+  swapOff: {
+    scope: 'system',
+    type: is.BOOLEAN,
+    default: true,
+    about: 'Switches swap off: it wears a card out, and memory limits mean little with it.',
+  },
+  projectQuotas: {
+    scope: 'system',
+    type: is.BOOLEAN,
+    default: true,
+    about: "Gives disks of `/etc/fstab` project quotas where no data is at risk. A claim's size is then a hard limit.",
+  },
+  mayReboot: {
+    scope: 'system',
+    type: is.BOOLEAN,
+    default: true,
+    about: "Lets the playbook restart a board whose kernel command line it has changed.",
+  },
+  packages: {
+    scope: 'system',
+    type: is.listOf(is.text('the name of a Debian package', /^[a-z0-9][-+.a-z0-9]+$/)),
+    about: 'Replaces the list of Debian packages in `ansible/roles/board/defaults/main.yml`.',
+  },
+  registryMirrors: {
+    scope: 'system',
+    type: is.mapOf(is.text("a registry's host such as docker.io", /^\w[-\w.]*(:\d+)?$/), is.listOf(is.WEB_ADDRESS)),
+    default: {},
+    about: "Registries to ask in place of others, as `{ docker.io: ['http://192.168.1.5:5000'] }`.",
+  },
+  pauseImage: {
+    scope: 'system',
+    type: is.IMAGE,
+    default: 'registry.k8s.io/pause:3.10',
+    about: "Image of each pod's sandbox.",
+  },
+  imageArchive: {
+    scope: 'system',
+    type: is.PATH,
+    default: '',
+    about: 'An OCI archive, relative to this file, with images that boards get without a registry. Not for cards.',
+  },
+  imageNames: {
+    scope: 'system',
+    type: is.listOf(is.IMAGE),
+    default: [],
+    about: 'The full names of the images in `imageArchive`.',
+  },
+  release: {
+    scope: 'system',
+    type: is.PATH,
+    about: 'The release for cards and the playbook, relative to this file. `npm run release` makes it.',
+  },
+
+  // Cards, and the way to the boards.
+  address: {
+    scope: 'shelf',
+    place: 'board',
+    type: is.ADDRESS,
+    variable: 'ansible_host',
+    about: "The board's address. Without one it takes what the router gives, and is looked for as `NAME.local`.",
+  },
+  network: {
+    scope: 'shelf',
+    type: is.NETWORK,
+    about: "Your home's network. Addresses outside it are refused.",
+  },
+  founder: {
+    scope: 'shelf',
+    type: is.NAME,
+    variable: 'bramble_founder',
+    about: 'The control board that founds the cluster. Default: the first.',
+  },
+  user: {
+    scope: 'shelf',
+    type: is.text('a user name such as pi', /^[a-z0-9_][-a-z0-9_]{0,31}$/),
+    default: 'pi',
+    variable: 'ansible_user',
+    about: 'The user who logs in to the boards.',
+  },
+  sshKeys: {
+    scope: 'shelf',
+    type: is.secret(is.listOf(is.SSH_KEY)),
+    default: [],
+    about: 'Public keys that may log in to flashed boards: the line in `~/.ssh/id_ed25519.pub`.',
+  },
+  timezone: { scope: 'shelf', type: is.TIMEZONE, about: 'Time zone of flashed boards.' },
+  wifi: {
+    scope: 'shelf',
+    type: is.WIFI,
+    about: 'Your Wi-Fi, for flashed boards without a cable. Put quotes around name and password.',
+  },
+} as const satisfies Readonly<Record<string, Setting>>;
+
+type Table = typeof SETTINGS;
+type Written<Name extends keyof Table> = Table[Name]['type'] extends Schema<infer T> ? T : never;
+
+/** Names of the settings of one scope. */
+export type NameIn<Scope> = { [Name in keyof Table]: Table[Name]['scope'] extends Scope ? Name : never }[keyof Table];
+
+/** The value that a reader gets: undefined only where the row has no default. */
+export type ValueOf<Name extends keyof Table> = Table[Name] extends { default: unknown }
+  ? Written<Name>
+  : Written<Name> | undefined;
+
+/** Settings as a file has them: each may be missing. */
+export type Settings = { readonly [Name in keyof Table]?: Written<Name> };
+
+/** The rows, of all scopes or of one. */
+export function settingRows(scope?: Setting['scope']): readonly (readonly [name: keyof Table, row: Setting])[] {
+  const rows = Object.entries(SETTINGS) as [keyof Table, Setting][];
+  return rows.filter(([, row]) => scope === undefined || row.scope === scope);
+}

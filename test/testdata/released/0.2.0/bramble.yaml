@@ -1,0 +1,23 @@
+# Copy to bramble.yaml and write down your boards; `bramble inventory` checks it and makes the inventory for the playbook:
+#   bramble inventory > ansible/inventory.yml
+# All settings, with their meaning: bramble inventory --schema
+network: 192.168.1.0/24 # your home's: addresses outside it are reported
+# A free address outside the range that your router gives out: kubectl speaks to it, whichever board holds it.
+api: 192.168.1.50
+# Free addresses as well, for Services that your home is to reach.
+loadBalancer: 192.168.1.200-192.168.1.219
+user: pi # who logs in to the boards
+# For the images of cards (bramble image); cards that you made in Raspberry Pi Imager need none of it.
+# sshKeys: ['a line of ~/.ssh/id_ed25519.pub']
+# timezone: Europe/Berlin
+# wifi: { name: home, password: your password, country: DE }
+release: dist/bramble-arm64.tar.gz # made by: npm run release
+boards:
+  c1: { role: control, address: 192.168.1.51 } # 1, 3 or 5 of these; the first founds the cluster
+  c2: { role: control, address: 192.168.1.52 }
+  c3: { role: control, address: 192.168.1.53 }
+  w1: { role: worker, address: 192.168.1.61 }
+  w2:
+    role: worker
+    address: 192.168.1.62
+    labels: { example.com/disk: nvme }
