@@ -1,16 +1,14 @@
-# Copy to bramble.yaml and write down your boards; `bramble inventory` checks it and makes the inventory for the playbook:
-#   bramble inventory > ansible/inventory.yml
-# All settings, with their meaning: bramble inventory --schema
-network: 192.168.1.0/24 # your home's: addresses outside it are reported
-# A free address outside the range that your router gives out: kubectl speaks to it, whichever board holds it.
-api: 192.168.1.50
-# Free addresses as well, for Services that your home is to reach.
-loadBalancer: 192.168.1.200-192.168.1.219
+# Copy to bramble.yaml and write down your boards. docs/settings.md has all settings; `bramble apply` brings changes to the cluster.
+network: 192.168.1.0/24 # your home's: addresses outside it are refused
+router: 192.168.1.1
+# All addresses below must lie outside the range that your router gives out.
+api: 192.168.1.50 # kubectl speaks to this one, whichever board holds it
+loadBalancer: 192.168.1.200-192.168.1.219 # for Services that your home is to reach
 user: pi # who logs in to the boards
-# For the images of cards (bramble image); cards that you made in Raspberry Pi Imager need none of it.
+# For cards of `bramble flash`; cards that you made in Raspberry Pi Imager need none of it.
 # sshKeys: ['a line of ~/.ssh/id_ed25519.pub']
 # timezone: Europe/Berlin
-# wifi: { name: home, password: your password, country: DE }
+# wifi: { name: 'home', password: 'your password', country: DE }
 release: dist/bramble-arm64.tar.gz # made by: npm run release
 boards:
   c1: { role: control, address: 192.168.1.51 } # 1, 3 or 5 of these; the first founds the cluster

@@ -20,7 +20,9 @@ export function commandsPage(): string {
 /** All commands below this one that help lists, depth first. */
 function below(parent: Command): readonly Command[] {
   const listed = parent.createHelp().visibleCommands(parent);
-  return parent.commands.filter((command) => listed.includes(command)).flatMap((command) => [command, ...below(command)]);
+  return parent.commands
+    .filter((command) => listed.includes(command))
+    .flatMap((command) => [command, ...below(command)]);
 }
 
 function section(command: Command): string {

@@ -15,8 +15,16 @@ at the top. Inventories that are written by hand use the name in the last column
 `;
 
 const SECTIONS: readonly (readonly [Setting['scope'], title: string, text: string])[] = [
-  ['cluster', 'The cluster', 'These live in the ConfigMap `kube-system/bramble-network`. `bramble apply` changes them at once.'],
-  ['board', 'Boards', "These live in each board's `/etc/bramble/config.yaml`. A change restarts Bramble on one board after the other; pods run on."],
+  [
+    'cluster',
+    'The cluster',
+    'These live in the ConfigMap `kube-system/bramble-network`. `bramble apply` changes them at once.',
+  ],
+  [
+    'board',
+    'Boards',
+    "These live in each board's `/etc/bramble/config.yaml`. A change restarts Bramble on one board after the other; pods run on.",
+  ],
   ['system', 'The operating system', 'A card sets these at its first start. The playbook changes them later.'],
   ['shelf', 'Cards and logins', 'Only `bramble flash`, `bramble image` and the playbook read these.'],
 ];
@@ -26,7 +34,13 @@ export function settingsPage(): string {
   const sections = SECTIONS.map(([scope, title, text]) => {
     const rows = settingRows(scope).map(([name, row]) => {
       const variable = variableOf(name, row);
-      return [`\`${name}\``, placeOf(row), meaningOf(row), defaultOf(row), variable === undefined ? '' : `\`${variable}\``];
+      return [
+        `\`${name}\``,
+        placeOf(row),
+        meaningOf(row),
+        defaultOf(row),
+        variable === undefined ? '' : `\`${variable}\``,
+      ];
     });
     return `## ${title}\n\n${text}\n\n${markdownTable(['setting', 'place', 'meaning', 'default', 'inventory'], rows)}`;
   });

@@ -3,4 +3,5 @@ import { join } from 'node:path';
 import { generatedFiles } from './generated-files.ts';
 
 // `npm run reference`.
-for (const [path, text] of Object.entries(generatedFiles())) writeFileSync(join(import.meta.dirname, '../..', path), text);
+for (const [path, text] of Object.entries(generatedFiles()))
+  writeFileSync(join(import.meta.dirname, '../..', path), text);

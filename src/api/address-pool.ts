@@ -18,7 +18,12 @@ const ADDRESSES_MAX = 65_536;
 
 /** Reads `192.168.1.200-192.168.1.219, 192.168.1.240/29, 192.168.1.250`. */
 export function parsePool(text: string): AddressPool {
-  const parts = text.split(/[-–]/).map((side) => side.trim()).join('-').split(/[\s,]+/).filter((part) => part !== '');
+  const parts = text
+    .split(/[-–]/)
+    .map((side) => side.trim())
+    .join('-')
+    .split(/[\s,]+/)
+    .filter((part) => part !== '');
   const ranges: AddressRange[] = [];
   const wrong: string[] = [];
   for (const part of parts) {

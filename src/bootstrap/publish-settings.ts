@@ -41,7 +41,11 @@ export async function runSettingsPublisher(options: SettingsOptions, signal: Abo
 }
 
 /** Creates the ConfigMap of the cluster's settings. @returns false when it is there already */
-export async function createClusterSettings(client: ApiClient, data: ClusterData, signal: AbortSignal): Promise<boolean> {
+export async function createClusterSettings(
+  client: ApiClient,
+  data: ClusterData,
+  signal: AbortSignal,
+): Promise<boolean> {
   const fresh: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: NETWORK_SETTINGS, data };
   try {
     await client.create(configMaps, fresh, { signal });
@@ -52,7 +56,11 @@ export async function createClusterSettings(client: ApiClient, data: ClusterData
   }
 }
 
-async function publishSettings({ client, files, log }: SettingsOptions, text: string, signal: AbortSignal): Promise<void> {
+async function publishSettings(
+  { client, files, log }: SettingsOptions,
+  text: string,
+  signal: AbortSignal,
+): Promise<void> {
   const previous = await readFileIfThere(files.networkSettingsPublished);
   const isCreated = await createClusterSettings(client, dataOf(text), signal);
   const data = isCreated || previous === undefined ? {} : changedData(dataOf(previous), dataOf(text));

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execAny } from '../host/exec.ts';
 import { readFileIfThere } from '../host/file.ts';
@@ -39,6 +39,8 @@ const CAPPED_OR_THROTTLED = 0b0110;
 const SOFT_LIMIT = 0b1000;
 /** `pre_eol_info` of eMMC: 1 is normal, 2 means 80 % of the spare blocks are used, 3 means 90 %. */
 const WORN = 2;
+/** From Linux 6.15 on, an ext4 that refuses writes after an error stays `rw` and gets one of the other two options. */
+const CLOSED_ROOT = /^\S+ \/ \S+ (\S+,)?(ro|emergency_ro|shutdown)[, ]/m;
 
 /** Reads all signals below `root`, which is `/` but for tests. */
 export async function readBoardSignals(root: string): Promise<BoardSignals> {
@@ -51,7 +53,7 @@ export async function readBoardSignals(root: string): Promise<BoardSignals> {
     isSupplyWeak: await readSupply(root),
     slowedBy: await readSlowedBy(root),
     fanRpm: await readFan(root),
-    isRootReadOnly: /^\S+ \/ \S+ ro[, ]/m.test(mounts),
+    isRootReadOnly: CLOSED_ROOT.test(mounts) || (await refusesWrites(root)),
     isClockSet: await readClock(root),
     fileSystems: await readFileSystems(root),
     wornDisks: await readWornDisks(root),
@@ -63,6 +65,16 @@ export async function readSupply(root: string): Promise<boolean | undefined> {
   const folder = await hwmon(root, 'rpi_volt');
   const alarm = folder === undefined ? undefined : await readNumber(join(folder, 'in0_lcrit_alarm'));
   return alarm === undefined ? undefined : alarm !== 0;
+}
+
+/** Linux 6.12 to 6.14 show nothing among the mounts. Opening a file for writing tells, and writes nothing. */
+async function refusesWrites(root: string): Promise<boolean> {
+  try {
+    await (await open(join(root, 'etc/bramble/config.yaml'), 'r+')).close();
+    return false;
+  } catch (error) {
+    return error instanceof Error && 'code' in error && (error.code === 'EROFS' || error.code === 'EIO');
+  }
 }
 
 async function hwmon(root: string, name: string): Promise<string | undefined> {

@@ -11,7 +11,9 @@ const IDENTITY = ['name', 'role', 'token'];
 export function readBoardSettings(file: Readonly<Record<string, unknown>>, reading: Reading): Settings {
   const { addresses = {}, ...rest } = file;
   if (!isMap(addresses)) reading.wrong.push('addresses: must be a map of names to values');
-  const nested = Object.entries(isMap(addresses) ? addresses : {}).map(([key, one]) => [`addresses.${key}`, one] as const);
+  const nested = Object.entries(isMap(addresses) ? addresses : {}).map(
+    ([key, one]) => [`addresses.${key}`, one] as const,
+  );
   const rows = new Map(settingRows('board').map(([name, { key = name, type }]) => [key, { name, type }]));
   const entries = [...Object.entries(rest), ...nested].flatMap(([key, value]) => {
     const row = rows.get(key);

@@ -7,10 +7,14 @@ import { type NameIn, SETTINGS, type Settings, settingRows, type ValueOf } from 
 export type ClusterData = Readonly<Record<string, string>>;
 
 /** One setting of the cluster: its default when the ConfigMap lacks it, or holds something of another type. */
-export function clusterSetting<Name extends NameIn<'cluster'>>(data: ClusterData | undefined, name: Name): ValueOf<Name> {
+export function clusterSetting<Name extends NameIn<'cluster'>>(
+  data: ClusterData | undefined,
+  name: Name,
+): ValueOf<Name> {
   const row: Setting = SETTINGS[name];
   const text = data?.[row.key ?? name] ?? '';
-  const value = text === '' ? undefined : readValue(fromText(text, row), row.type, name, { wrong: [], isStrict: false });
+  const value =
+    text === '' ? undefined : readValue(fromText(text, row), row.type, name, { wrong: [], isStrict: false });
   return (value ?? row.default) as ValueOf<Name>;
 }
 
@@ -36,7 +40,12 @@ function toText(value: unknown, { type }: Setting): string {
 
 function fromText(text: string, { type }: Setting): unknown {
   if (type === ADDRESSES_BY_NAME) {
-    const lines = text.split('\n').map((line) => line.replace(/#.*/, '').trim().split(/[\s,]+/));
+    const lines = text.split('\n').map((line) =>
+      line
+        .replace(/#.*/, '')
+        .trim()
+        .split(/[\s,]+/),
+    );
     return Object.fromEntries(lines.filter((words) => words.length > 1).map(([name = '', ...rest]) => [name, rest]));
   }
   if (type.type !== 'array' && type.type !== 'object') return text;

@@ -12,7 +12,11 @@ const DOMAIN = /^(?=.{1,254}$)(\*\.)?\w[-\w]{0,62}(\.\w[-\w]{0,62})*\.?$/;
 
 /** A text. @param what completes "must be …" @param rule a pattern, or a test that only bramble.yaml is held to */
 export function text(what: string, rule: RegExp | ((text: string) => boolean)): Schema<string> {
-  return { type: 'string', 'x-expected': what, ...(rule instanceof RegExp ? { pattern: rule.source } : { accepts: rule }) };
+  return {
+    type: 'string',
+    'x-expected': what,
+    ...(rule instanceof RegExp ? { pattern: rule.source } : { accepts: rule }),
+  };
 }
 
 /** One of some words. */
@@ -44,7 +48,10 @@ export const BOOLEAN: Schema<boolean> = { type: 'boolean' };
 export const ADDRESS = text('an IPv4 address such as 192.168.1.50', new RegExp(`^${IPV4}$`));
 export const NETWORK = text('a network such as 192.168.1.0/24', new RegExp(`^${IPV4}/([12]?[0-9]|3[0-2])$`));
 export const NAME = text('a name of lower-case letters, digits and "-"', new RegExp(`^(?=.{1,63}$)${WORD}$`));
-export const DOTTED_NAME = text('a name of lower-case letters, digits, "-" and "."', new RegExp(`^${WORD}(\\.${WORD})*$`));
+export const DOTTED_NAME = text(
+  'a name of lower-case letters, digits, "-" and "."',
+  new RegExp(`^${WORD}(\\.${WORD})*$`),
+);
 export const DOMAIN_NAME = text('a name such as nas.home', (name) => DOMAIN.test(name));
 export const HOST = text('a name or an address', (host) => (/^[\d.]+$/.test(host) ? isIpv4(host) : DOMAIN.test(host)));
 export const WEB_ADDRESS = text('an address that begins with http:// or https://', isWebAddress);
@@ -103,7 +110,9 @@ export const WIFI: Schema<{ readonly name: string; readonly password: string; re
   required: ['name', 'password', 'country'],
   properties: {
     name: secret(text('a name of 1 to 32 bytes', (name) => /^\P{Cc}+$/u.test(name) && Buffer.byteLength(name) <= 32)),
-    password: secret(text('8 to 63 ASCII characters, or a key of 64 hexadecimal digits', /^([ -~]{8,63}|[\da-fA-F]{64})$/)),
+    password: secret(
+      text('8 to 63 ASCII characters, or a key of 64 hexadecimal digits', /^([ -~]{8,63}|[\da-fA-F]{64})$/),
+    ),
     country: secret(text("a country's two capital letters by ISO 3166, such as DE or GB", isCountry)),
   },
   additionalProperties: false,

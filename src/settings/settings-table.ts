@@ -80,7 +80,7 @@ export const SETTINGS = {
     type: is.EMAIL,
     default: '',
     about:
-      "Switches on public certificates for Ingresses with `spec.tls`. The authority gets this address, and you agree to its terms. Your router must forward port 80, unless `acmeDnsHook` is set.",
+      'Switches on public certificates for Ingresses with `spec.tls`. The authority gets this address, and you agree to its terms. Your router must forward port 80, unless `acmeDnsHook` is set.',
   },
   acmeDirectory: {
     scope: 'cluster',
@@ -179,7 +179,7 @@ export const SETTINGS = {
     scope: 'system',
     type: is.BOOLEAN,
     default: true,
-    about: "Lets the playbook restart a board whose kernel command line it has changed.",
+    about: 'Lets the playbook restart a board whose kernel command line it has changed.',
   },
   packages: {
     scope: 'system',
@@ -222,12 +222,19 @@ export const SETTINGS = {
     place: 'board',
     type: is.ADDRESS,
     variable: 'ansible_host',
-    about: "The board's address. Without one it takes what the router gives, and is looked for as `NAME.local`.",
+    about:
+      "The board's address, outside the range that your router gives out. A flashed card takes it: on `interface`, else on the radio if there is `wifi`, else on `eth0`. Without one the board is looked for as `NAME.local`.",
   },
   network: {
     scope: 'shelf',
     type: is.NETWORK,
-    about: "Your home's network. Addresses outside it are refused.",
+    about: "Your home's network. Addresses outside it are refused. Without it, cards take a /24.",
+  },
+  router: {
+    scope: 'shelf',
+    type: is.ADDRESS,
+    about:
+      'Gateway and resolver of flashed boards that have an `address`. Without it they ask DHCP for both, and get a second address with them.',
   },
   founder: {
     scope: 'shelf',

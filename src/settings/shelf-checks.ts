@@ -52,11 +52,12 @@ function rangesOf(shelf: ShelfFile): { readonly clusterCidr: string; readonly se
 
 /** Each address has one use, and lies where it can be reached. */
 function checkAddresses(shelf: ShelfFile): readonly string[] {
-  const { boards, api, network, loadBalancer = '' } = shelf;
+  const { boards, api, router, network, loadBalancer = '' } = shelf;
   const pool = parsePool(loadBalancer);
   const uses = [
     ...Object.entries(boards).map(([name, { address }]) => [`boards.${name}.address`, address] as const),
     ['api', api] as const,
+    ['router', router] as const,
   ].flatMap(([place, address]) => (address === undefined ? [] : [{ place, address }]));
   const edges = pool.ranges.flatMap(({ first, last }) =>
     [...new Set([first, last])].map((number) => ({ place: 'loadBalancer', address: formatIpv4(number) })),

@@ -62,7 +62,9 @@ function variablesOf(settings: Settings, folder: string): Variables {
     if (row.type !== PATH || typeof value !== 'string' || value === '') return [[variable, value]];
     const path = resolve(folder, value);
     if (isExpanded(path) || path.includes('$'))
-      throw new Error(`${name}: Ansible would change the path ${JSON.stringify(path)}: use a folder with a plainer name`);
+      throw new Error(
+        `${name}: Ansible would change the path ${JSON.stringify(path)}: use a folder with a plainer name`,
+      );
     return [[variable, path]];
   });
   return Object.fromEntries(entries);

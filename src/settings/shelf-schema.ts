@@ -5,7 +5,10 @@ import { settingRows } from './settings-table.ts';
 
 /** The JSON Schema of bramble.yaml, from the table of settings. */
 export function shelfSchema(): Schema {
-  const role = { ...oneOf('control', 'worker'), description: 'control keeps the cluster (1, 3 or 5); worker runs pods.' };
+  const role = {
+    ...oneOf('control', 'worker'),
+    description: 'control keeps the cluster (1, 3 or 5); worker runs pods.',
+  };
   const boards: Schema = {
     type: 'object',
     description: 'The boards, by the names that they have in the cluster.',

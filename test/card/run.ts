@@ -28,7 +28,7 @@ const {
 const FOLDER = resolve(folder);
 const SHELF = `network: 192.168.99.0/24
 api: 192.168.99.50
-sshKeys: [ssh-ed25519 AAAAC3Nz test]
+sshKeys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJS6GyV/+x7l7cr15O7bFBiffJbRj7p2yKnxxc0fMKxy test]
 timezone: Europe/Berlin
 release: ${CHECKOUT}/dist/bramble-arm64.tar.gz
 boards:

@@ -112,3 +112,11 @@ void t.test('a certificate of another time says that the clock may be wrong', as
   const { wrong } = await visit(t, { 'var/lib/bramble/pki/ca.crt': certPem });
   t.match(wrong, [{ text: 'ca.crt is not good yet on 2026-05-01', next: /clock/ }]);
 });
+
+void t.test('a watchdog that the playbook had to leave off is named', async (t) => {
+  const { wrong } = await visit(t, { 'etc/systemd/system.conf.d/bramble.conf': '[Manager]\nRuntimeWatchdogSec=0\n' });
+  t.same(
+    wrong.map(({ check }) => check),
+    ['a watchdog restarts the board if it hangs'],
+  );
+});

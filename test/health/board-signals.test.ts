@@ -70,3 +70,11 @@ void t.test('metrics tell heat, and what is written to the card in a day', async
   t.match(text, 'node_hwmon_in_lcrit_alarm_volts{chip="rpi_volt",sensor="in0"} 1');
   t.match(text, `bramble_disk_written_bytes_per_day{device="mmcblk0p2"} ${12 * 2 ** 20}`);
 });
+
+void t.test('a root that ext4 has closed after an error counts as read-only', async (t) => {
+  const root = t.testdir({});
+  for (const options of ['ro,noatime', 'rw,noatime,emergency_ro', 'rw,shutdown,noatime', 'rw,errors=remount-ro']) {
+    await board(root, { ...PI, 'proc/1/mounts': `/dev/mmcblk0p2 / ext4 ${options} 0 0\n` });
+    t.equal((await readBoardSignals(root)).isRootReadOnly, !options.includes('errors='), options);
+  }
+});

@@ -13,7 +13,8 @@ import { readVariables, shelfInventory } from '../../src/settings/shelf-inventor
 
 const CHECKOUT = join(import.meta.dirname, '../..');
 const RELEASED = join(CHECKOUT, 'test/testdata/released');
-const yamlOf = (path: string): Record<string, unknown> => parseYaml(readFileSync(path, 'utf8')) as Record<string, unknown>;
+const yamlOf = (path: string): Record<string, unknown> =>
+  parseYaml(readFileSync(path, 'utf8')) as Record<string, unknown>;
 
 void t.test('the generated files are current', (t) => {
   for (const [path, text] of Object.entries(generatedFiles()))

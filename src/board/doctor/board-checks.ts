@@ -54,6 +54,7 @@ export function boardChecks(patient: Patient): readonly Check[] {
     kernelSettings(patient),
     { name: 'there is room on the card', find: async () => room(patient) },
     ...health(patient),
+    { name: 'a watchdog restarts the board if it hangs', find: async () => watchdog(patient) },
     { name: 'certificates are good', find: async () => certificates(patient) },
     units(patient),
   ];
@@ -153,6 +154,14 @@ function health({ root, run }: Patient): readonly Check[] {
       },
     },
   ];
+}
+
+/** The playbook writes 0 when the driver cannot count far enough. Without its file the owner wants none, or there is no chip. */
+async function watchdog({ root }: Patient): Promise<Advice | undefined> {
+  const settings = await readFileIfThere(join(root, 'etc/systemd/system.conf.d/bramble.conf'));
+  if (!/^RuntimeWatchdogSec=0$/m.test(settings ?? '')) return undefined;
+  const text = "the watchdog is off: a hung board stays hung, and its StatefulSets' pods stay with it";
+  return { text, next: 'install Linux 6.6 or later (sudo apt full-upgrade), restart, and run the playbook' };
 }
 
 async function certificates({ files, nowMs }: Patient): Promise<Advice | undefined> {

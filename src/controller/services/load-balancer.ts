@@ -138,7 +138,7 @@ class ServiceAddresses {
     const plan = planAddress(service, { pool, services: informers.of(services).lister.list(), reserved });
     if ('addresses' in plan || plan.reason !== 'NoAddressPool') return plan;
     const { namespace, name } = NETWORK_SETTINGS;
-    const how = `set bramble_load_balancer_addresses in the inventory, or ${POOL_SETTING} in the ConfigMap ${namespace}/${name}`;
+    const how = `set loadBalancer in bramble.yaml and run bramble apply, or ${POOL_SETTING} in the ConfigMap ${namespace}/${name}`;
     const wrong =
       pool.wrong.length === 0 ? '' : ` (${pool.wrong.map((one) => `"${one}"`).join(', ')} is no range of addresses)`;
     return { ...plan, why: `${plan.why}${wrong}: ${how}, for instance to 192.168.1.200-192.168.1.219` };

@@ -1,8 +1,9 @@
-import { pbkdf2Sync } from 'node:crypto';
 import { formatYaml } from '../../api/yaml.ts';
 import { PAUSE_IMAGE } from '../../images/pause-image.ts';
-import type { ShelfFile } from '../../settings/shelf-file.ts';
+import { SETTINGS, type Settings } from '../../settings/settings-table.ts';
+import { settingsOfBoard, type ShelfFile } from '../../settings/shelf-file.ts';
 import { shelfInventory } from '../../settings/shelf-inventory.ts';
+import { connectionFiles, netplanFile } from './card-network.ts';
 
 /** What a card tells its board beside what all boards of the shelf are told alike. */
 interface BoardOfCard {
@@ -35,7 +36,8 @@ export function cardFiles(board: BoardOfCard): Readonly<Record<string, string>> 
     made: String(Math.floor(nowMs / 1000)),
     'inventory.json': inventory,
     ...Object.fromEntries(Object.entries(keys).map(([path, text]) => [`keys/${path}`, text])),
-    ...(hasCloudInit ? {} : userFiles(shelf)),
+    ...(hasCloudInit ? {} : userFiles(settingsOfBoard(shelf, name))),
+    ...(shelf.wifi === undefined ? {} : { 'wifi-country': shelf.wifi.country }),
   };
   return {
     ...(hasCloudInit ? cloudInitFiles(board) : {}),
@@ -66,7 +68,9 @@ export function commandLine(before: string, { shelf, instance }: Pick<BoardOfCar
 }
 
 function cloudInitFiles({ shelf, name, instance }: BoardOfCard): Readonly<Record<string, string>> {
-  const { user = 'pi', sshKeys = [], timezone, wifi } = shelf;
+  const { user = SETTINGS.user.default, sshKeys = [], timezone } = shelf;
+  // For all boards or none: one image is written for board after board, and must not keep the last one's address.
+  const hasOwnNetwork = shelf.wifi !== undefined || Object.values(shelf.boards).some(({ address }) => address);
   const userData = {
     hostname: name,
     manage_etc_hosts: true,
@@ -84,51 +88,16 @@ function cloudInitFiles({ shelf, name, instance }: BoardOfCard): Readonly<Record
   return {
     'user-data': `#cloud-config\n${formatYaml(userData)}`,
     'meta-data': formatYaml({ 'instance-id': instance }),
-    ...(wifi === undefined ? {} : { 'network-config': formatYaml(network(wifi)) }),
+    ...(hasOwnNetwork ? { 'network-config': netplanFile(settingsOfBoard(shelf, name)) } : {}),
   };
 }
 
-function userFiles({ user = 'pi', sshKeys = [], timezone, wifi }: ShelfFile): Readonly<Record<string, string>> {
+function userFiles(board: Settings): Readonly<Record<string, string>> {
+  const { user = SETTINGS.user.default, sshKeys = [], timezone } = board;
   return {
     user,
     authorized_keys: sshKeys.map((key) => `${key}\n`).join(''),
     ...(timezone === undefined ? {} : { timezone }),
-    ...(wifi === undefined ? {} : { 'wifi.nmconnection': networkManagerFile(wifi) }),
+    ...connectionFiles(board),
   };
-}
-
-type Wifi = NonNullable<ShelfFile['wifi']>;
-
-/** The password itself does not get onto the card. */
-function wifiKey({ name, password }: Wifi): string {
-  return pbkdf2Sync(password, name, 4096, 32, 'sha1').toString('hex');
-}
-
-/** By cable and by radio, as netplan has it. */
-function network(wifi: Wifi): object {
-  return {
-    network: {
-      version: 2,
-      ethernets: { eth0: { dhcp4: true, optional: true } },
-      wifis: {
-        wlan0: {
-          dhcp4: true,
-          optional: true,
-          'regulatory-domain': wifi.country,
-          'access-points': { [wifi.name]: { password: wifiKey(wifi) } },
-        },
-      },
-    },
-  };
-}
-
-/** The name as its bytes: whatever is in it means nothing else then. */
-function networkManagerFile(wifi: Wifi): string {
-  const ssid = [...Buffer.from(wifi.name)].map((byte) => `${byte};`).join('');
-  return [
-    ['[connection]', 'id=wifi', 'type=wifi', '[wifi]', 'mode=infrastructure', `ssid=${ssid}`],
-    ['[wifi-security]', 'key-mgmt=wpa-psk', `psk=${wifiKey(wifi)}`, '[ipv4]', 'method=auto', ''],
-  ]
-    .flat()
-    .join('\n');
 }

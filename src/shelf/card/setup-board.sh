@@ -38,9 +38,20 @@ make_user() {
   mkdir -p /etc/sudoers.d
   echo "$user ALL=(ALL) NOPASSWD:ALL" >/etc/sudoers.d/010_bramble
   chmod 440 /etc/sudoers.d/010_bramble
-  if [ -e "$card/wifi.nmconnection" ]; then
-    install -D -m 600 "$card/wifi.nmconnection" /etc/NetworkManager/system-connections/wifi.nmconnection
-  fi
+  for file in "$card"/*.nmconnection; do
+    [ ! -s "$file" ] || install -D -m 600 -t /etc/NetworkManager/system-connections "$file"
+  done
+}
+
+# An image that was built without a country starts with its radio blocked, and NetworkManager restores that at each start.
+unblock_wifi() {
+  mkdir -p /var/lib/NetworkManager
+  printf '[main]\nWirelessEnabled=true\n' >/var/lib/NetworkManager/NetworkManager.state
+  for file in /var/lib/systemd/rfkill/*:wlan; do
+    [ ! -e "$file" ] || echo 0 >"$file"
+  done
+  # systemd-rfkill saves the radio's present state at the end of this start.
+  rfkill unblock wifi || true
 }
 
 # Only the card's packages: whatever else the system knows may be out of reach.
@@ -122,6 +133,7 @@ setup() {
     fi
     say 'setting up this board: some minutes, then it starts again by itself'
     [ ! -e "$card/user" ] || make_user
+    [ ! -e "$card/wifi-country" ] || unblock_wifi
     systemctl enable ssh
     use_packages
     unpack_ansible

@@ -6,7 +6,7 @@ import { parseYaml } from '../../../src/api/yaml.ts';
 import { type CardFlags, type CardMaker, openCardMaker } from '../../../src/shelf/card/card-maker.ts';
 import { exec, execAny } from '../../../src/host/exec.ts';
 
-const KEY = 'ssh-ed25519 AAAAC3Nz ann@laptop';
+const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJS6GyV/+x7l7cr15O7bFBiffJbRj7p2yKnxxc0fMKxy ann@laptop';
 const SHELF = {
   boards: { c1: { role: 'control', address: '127.0.0.1' }, w1: { role: 'worker' } },
   sshKeys: [KEY],

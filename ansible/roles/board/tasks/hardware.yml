@@ -39,7 +39,9 @@
   notify: Systemd knows its settings
 
 - name: Kind of the hardware watchdog, and its longest time, are known
-  ansible.builtin.command: cat /sys/class/watchdog/watchdog0/identity /sys/class/watchdog/watchdog0/max_timeout
+  ansible.builtin.command:
+    cmd: sh
+    stdin: "{{ lookup('ansible.builtin.file', 'watchdog.sh') }}"
   register: board_watchdog
   changed_when: false
   failed_when: false

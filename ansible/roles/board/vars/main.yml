@@ -5,7 +5,7 @@ board_has_clock_setter: >-
   {{ board_clocks.stdout_lines | select('match', 'installed (?!systemd-timesyncd ).*\btime-daemon\b') | list != [] }}
 # Packages that apt would take away for those that are needed.
 board_removals: "{{ board_simulation.stdout_lines | map('regex_findall', '^Remv (\\S+)') | flatten }}"
-# The most seconds that the watchdog's driver takes; 0 is any. Raspberry Pi kernels before 6.6 name 15, others may name none.
+# The most seconds that the watchdog's driver takes; 0 is any. Raspberry Pi kernels before 6.6 name 15; an unknown one counts as 15.
 board_watchdog_max: '{{ board_watchdog.stdout_lines[1] | default(15) | int }}'
 # A reload of all units keeps systemd from feeding the watchdog for 10 s and more on a slow card: one that cannot count to
 # half a minute would restart healthy boards.
