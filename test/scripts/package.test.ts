@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { cp, mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
@@ -10,6 +10,9 @@ const CHECKOUT = join(import.meta.dirname, '../..');
 const MADE = new Set(['.git', '.rack', '.tap', 'dist', 'node_modules', 'src/api/schema/definitions.json']);
 const LONG = { timeout: 420_000 };
 t.setTimeout(2 * LONG.timeout);
+/** Installing every package of a fresh clone, three times over, takes two minutes of processor. */
+const IS_LONG = process.env['BRAMBLE_TEST_LONG'] === '1';
+const skip = IS_LONG ? false : 'a long proof: npm test -- --long';
 
 /** What somebody's shell has: the system's Node and npm, not those of this checkout, and no settings of the npm that runs the tests. */
 function plainEnv(): NodeJS.ProcessEnv {
@@ -30,7 +33,12 @@ async function freshClone(t: Test) {
   return { folder, clone, prefix, options: { env: plainEnv(), maxBuffer: 2 ** 26 } };
 }
 
-void t.test('npm installs a program from a Git repository', LONG, async (t) => {
+/** Gives a clone this checkout's packages, which spares installing them. */
+async function lendPackages(clone: string): Promise<void> {
+  await symlink(join(CHECKOUT, 'node_modules'), join(clone, 'node_modules'));
+}
+
+void t.test('npm installs a program from a Git repository', { ...LONG, skip }, async (t) => {
   const { folder, clone, prefix, options } = await freshClone(t);
   const own = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
   for (const words of [
@@ -45,8 +53,9 @@ void t.test('npm installs a program from a Git repository', LONG, async (t) => {
   t.match(stdout, /^Usage: bramble /);
 });
 
-void t.test('npm packs a fresh clone, and installs a program that works from any folder', LONG, async (t) => {
+void t.test('npm packs a clone, and installs a program that works from any folder', LONG, async (t) => {
   const { folder, clone, prefix, options } = await freshClone(t);
+  if (!IS_LONG) await lendPackages(clone);
   await run('npm', ['pack', '--pack-destination', folder], { ...options, cwd: clone });
   const [archive = ''] = (await readdir(folder)).filter((name) => name.endsWith('.tgz'));
   await run('npm', ['install', '--global', '--prefix', prefix, join(folder, archive)], { ...options, cwd: folder });
