@@ -1,4 +1,5 @@
 import { realpath, stat } from 'node:fs/promises';
+import { VOLUME_NODE } from '../../api/local-volume.ts';
 import { StatusError } from '../../api/status.ts';
 import { bindMount } from '../../host/mount.ts';
 import { mustAnswer } from '../../host/remote-mount.ts';
@@ -24,8 +25,10 @@ export function localVolumePlugin(host: VolumeHost): PersistentPlugin {
         const folder = await realpath(source).catch(() => {
           throw new StatusError('NotFound', `path "${source}" does not exist`);
         });
+        // Bramble's own folders are given to the group once: PostgreSQL and sshd refuse files that the group may write.
+        const policy = volume.metadata?.labels?.[VOLUME_NODE] === undefined ? 'Always' : 'OnRootMismatch';
         // What is mounted passes for ready, also after a restart in between.
-        if (!isReadOnly) await giveVolumeToGroup(folder, pod);
+        if (!isReadOnly) await giveVolumeToGroup(folder, pod, policy);
         await bindMount(folder, path);
       });
       return path;

@@ -9,9 +9,15 @@ const GROUP_WRITES = 0o2070;
 /**
  * Makes everything in a volume the pod's group's, so that a container with any user may write (SetVolumeOwnership). Nothing
  * without fsGroup; with `OnRootMismatch` only where the folder itself is not so yet.
+ *
+ * @param policy holds for a pod that names no fsGroupChangePolicy
  */
-export async function giveVolumeToGroup(path: string, { spec }: Pod): Promise<void> {
-  const { fsGroup, fsGroupChangePolicy } = spec?.securityContext ?? {};
+export async function giveVolumeToGroup(
+  path: string,
+  { spec }: Pod,
+  policy: 'Always' | 'OnRootMismatch' = 'Always',
+): Promise<void> {
+  const { fsGroup, fsGroupChangePolicy = policy } = spec?.securityContext ?? {};
   if (fsGroup === undefined) return;
   if (fsGroupChangePolicy === 'OnRootMismatch') {
     const { gid, mode } = await lstat(path);
@@ -19,7 +25,7 @@ export async function giveVolumeToGroup(path: string, { spec }: Pod): Promise<vo
   }
   const options = { timeoutMs: TIMEOUT_MS };
   await exec(['chgrp', '--no-dereference', '--recursive', String(fsGroup), path], options);
-  const folders = ['-type', 'd', '-exec', 'chmod', 'ug+rwx,g+s', '{}', '+'];
-  const files = ['!', '-type', 'l', '-exec', 'chmod', 'ug+rw', '{}', '+'];
-  await exec(['find', path, ...folders, '-o', ...files], options);
+  await exec(['find', path, '!', '-type', 'd', '!', '-type', 'l', '-exec', 'chmod', 'ug+rw', '{}', '+'], options);
+  // The folder itself comes last: OnRootMismatch takes it as the sign that all is done.
+  await exec(['find', path, '-depth', '-type', 'd', '-exec', 'chmod', 'ug+rwx,g+s', '{}', '+'], options);
 }
