@@ -2,18 +2,69 @@ import type { Node } from './objects.ts';
 import { annotationOf } from './persistent-volume.ts';
 import { NODE_COPIED } from './volume-copies.ts';
 
-/** When the node last copied a claim, as RFC 3339; undefined when it never did. @param copies as copiesOf() names them */
-export function copyTimeOf(node: Node | undefined, copies: string): string | undefined {
-  const time = jsonAnnotation(node, NODE_COPIED)[copies];
-  return typeof time === 'string' && !Number.isNaN(Date.parse(time)) ? time : undefined;
+/** Annotation of a Node: how the last copy of each volume on its disk ended, as JSON of CopyReport by the volume's name. */
+export const NODE_COPY_REPORTS = 'bramble/copy-reports';
+/** Annotation of a control board's Node: how its copy of the store stands, as JSON of a StoreCopyReport. */
+export const NODE_STORE_COPY = 'bramble/store-copy';
+
+/** How a board's last work on a volume ended. */
+export interface CopyReport {
+  /** The value of `bramble/copy-asked` that the last try has answered. */
+  readonly asked?: string | undefined;
+  /** The last good copy. */
+  readonly id?: string | undefined;
+  /** Why the last try made no copy. */
+  readonly failure?: string | undefined;
+  /** Trouble beside a good copy: files that were unreadable, or a failed `bramble/copy-after`. */
+  readonly warning?: string | undefined;
+  /** Why the volume has no folder. */
+  readonly noFolder?: string | undefined;
 }
 
-/** A board writes its own annotations, so anything but a JSON object counts as an empty one. */
-function jsonAnnotation(node: Node | undefined, name: string): Readonly<Record<string, unknown>> {
+/** How the nightly copy of the store stands on one control board. */
+export interface StoreCopyReport {
+  /** The last good copy, as RFC 3339. */
+  readonly time?: string | undefined;
+  /** `shelf` when that copy lies on another board, `away` when it left the shelf. */
+  readonly place?: string | undefined;
+  /** Why the last try made no copy. */
+  readonly failure?: string | undefined;
+  /** When `bramble backup save` last fetched a recovery file from this board, as RFC 3339. */
+  readonly saved?: string | undefined;
+}
+
+/** When the node last copied a claim, as RFC 3339; undefined when it never did. @param copies as copiesOf() names them */
+export function copyTimeOf(node: Node | undefined, copies: string): string | undefined {
+  const time = textsOf(jsonAnnotation(node, NODE_COPIED))[copies];
+  return Number.isNaN(Date.parse(time ?? '')) ? undefined : time;
+}
+
+/** The node's report on one of its volumes; empty when it has none. */
+export function copyReportOf(node: Node | undefined, volume: string): CopyReport {
+  return textsOf(fieldsOf(jsonAnnotation(node, NODE_COPY_REPORTS))[volume]);
+}
+
+/** The control board's report; undefined when its release makes none. */
+export function storeCopyReportOf(node: Node): StoreCopyReport | undefined {
+  const report = jsonAnnotation(node, NODE_STORE_COPY);
+  return report === undefined ? undefined : textsOf(report);
+}
+
+/** A board writes its own annotations, so they may hold anything. */
+function jsonAnnotation(node: Node | undefined, name: string): unknown {
   try {
-    const value: unknown = JSON.parse((node && annotationOf(node, name)) ?? '{}');
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
+    return JSON.parse((node && annotationOf(node, name)) ?? '');
   } catch {
-    return {};
+    return undefined;
   }
+}
+
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
+}
+
+function textsOf(value: unknown): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(fieldsOf(value)).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
+  );
 }

@@ -1,6 +1,9 @@
 import { isConditionTrue } from './condition.ts';
+import { copyReportOf } from './copy-reports.ts';
 import {
+  fitName,
   FOLDER_FINALIZER,
+  FOLDER_LENGTH_MAX,
   LOCAL_PROVISIONER,
   NODE_DISK,
   parseVolumeDisk,
@@ -18,7 +21,8 @@ import {
   sizeOf,
 } from './persistent-volume.ts';
 import { compareQuantity, parseUnits } from './quantity.ts';
-import { COPY_ASKED, COPY_FROM, COPY_SCHEDULE } from './volume-copies.ts';
+import { rememberClaim, VOLUME_CLAIM } from './remembered-claim.ts';
+import { COPY_ASKED, COPY_FROM, COPY_SCHEDULE, scheduleProblem } from './volume-copies.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
@@ -26,7 +30,7 @@ interface LocalVolumeFacts {
   readonly claim: PersistentVolumeClaim;
   readonly storageClass: StorageClass;
   readonly node: Node;
-  readonly disk: VolumeDisk;
+  readonly disk: Pick<VolumeDisk, 'id' | 'path'>;
   /** All volumes on this node's disk. */
   readonly others: readonly PersistentVolume[];
 }
@@ -45,7 +49,8 @@ export function localVolume({ claim, storageClass, node, disk, others }: LocalVo
   const nodeName = node.metadata?.name ?? '';
   const taken = new Set(others.map(({ spec }) => spec?.local?.path));
   // No name in Kubernetes has an underscore, so that no two claims share a folder.
-  const plain = `${disk.path}/${namespace}_${name}`;
+  const pathWith = (suffix: string): string =>
+    `${disk.path}/${fitName(`${namespace}_${name}${suffix}`, FOLDER_LENGTH_MAX)}`;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -55,6 +60,7 @@ export function localVolume({ claim, storageClass, node, disk, others }: LocalVo
       annotations: {
         [PROVISIONED_BY]: LOCAL_PROVISIONER,
         [VOLUME_DISK]: disk.id,
+        [VOLUME_CLAIM]: rememberClaim(claim),
         ...wishes(claim, [COPY_FROM, ...WISHES]),
       },
       finalizers: [FOLDER_FINALIZER],
@@ -67,7 +73,7 @@ export function localVolume({ claim, storageClass, node, disk, others }: LocalVo
       storageClassName: classOfClaim(claim),
       claimRef: referenceToClaim(claim),
       // An earlier claim of this name may have left its folder with a volume that was retained.
-      local: { path: taken.has(plain) ? `${plain}_${uid.slice(0, 8)}` : plain },
+      local: { path: pathWith(taken.has(pathWith('')) ? `_${uid.slice(0, 8)}` : '') },
       nodeAffinity: {
         required: {
           nodeSelectorTerms: [
@@ -83,7 +89,7 @@ export function localVolume({ claim, storageClass, node, disk, others }: LocalVo
   };
 }
 
-/** What boards have to know of a claim that they may not read. */
+/** Annotations of a claim that its board needs. Boards may not read claims, so the volume repeats them. */
 const WISHES = [COPY_SCHEDULE, COPY_ASKED];
 
 function wishes(claim: PersistentVolumeClaim, names: readonly string[]): Readonly<Record<string, string>> {
@@ -95,13 +101,32 @@ function wishes(claim: PersistentVolumeClaim, names: readonly string[]): Readonl
   );
 }
 
-/** The volume with what its claim says of copies by now; itself when that is so. */
+/** The volume with what its claim says by now; itself when nothing has changed. */
 export function withWishes(volume: PersistentVolume, claim: PersistentVolumeClaim): PersistentVolume {
-  const isSame = WISHES.every((name) => annotationOf(volume, name) === annotationOf(claim, name));
-  if (isSame) return volume;
-  const others = Object.entries(volume.metadata?.annotations ?? {}).filter(([name]) => !WISHES.includes(name));
-  const annotations = { ...Object.fromEntries(others), ...wishes(claim, WISHES) };
-  return { ...volume, metadata: { ...volume.metadata, annotations } };
+  // A volume that was made ahead of its claim begins with what `bramble claim` chose, whatever the claim says.
+  const isMadeForClaim = volume.metadata?.name === `pvc-${claim.metadata?.uid}`;
+  const names = isMadeForClaim ? [COPY_FROM, ...WISHES] : WISHES;
+  const wanted: Readonly<Record<string, string>> = { ...wishes(claim, names), [VOLUME_CLAIM]: rememberClaim(claim) };
+  if ([VOLUME_CLAIM, ...names].every((name) => annotationOf(volume, name) === wanted[name])) return volume;
+  const others = Object.entries(volume.metadata?.annotations ?? {}).filter(([name]) => !names.includes(name));
+  return { ...volume, metadata: { ...volume.metadata, annotations: { ...Object.fromEntries(others), ...wanted } } };
+}
+
+/** Why a claim that asks for copies will get none; undefined when it will, or asks for none. */
+export function whyNoCopies(
+  claim: PersistentVolumeClaim,
+  volume: PersistentVolume | undefined,
+  nowMs: number,
+): string | undefined {
+  const schedule = annotationOf(claim, COPY_SCHEDULE);
+  if (schedule === undefined) return undefined;
+  return scheduleProblem(schedule, nowMs) ?? (volume === undefined ? undefined : whyNotCopied(volume));
+}
+
+/** Why no board can copy the volume; undefined when one can. */
+export function whyNotCopied({ metadata, spec }: PersistentVolume): string | undefined {
+  if (spec?.local !== undefined && metadata?.labels?.[VOLUME_NODE] !== undefined) return undefined;
+  return `Bramble copies only folders on a board's disk, and volume ${metadata?.name} is none`;
 }
 
 /** The size that a bound claim asks for beyond what its volume has; undefined when that is enough. */
@@ -123,7 +148,9 @@ export function roomiest(all: readonly Node[], volumes: readonly PersistentVolum
     const disk = parseVolumeDisk(annotationOf(node, NODE_DISK));
     const here = volumes.filter(({ metadata }) => metadata?.labels?.[VOLUME_NODE] === node.metadata?.name);
     const free = disk === undefined ? 0 : freeBytes(disk, here);
-    const isClosed = (node.spec?.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule');
+    const isClosed =
+      node.spec?.unschedulable === true ||
+      (node.spec?.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule');
     return free < bytes || free === 0 || !isConditionTrue(node, 'Ready') ? [] : [{ node, free, isClosed }];
   });
   return places.toSorted((a, b) => Number(a.isClosed) - Number(b.isClosed) || b.free - a.free)[0]?.node;
@@ -134,4 +161,12 @@ export function homeOf({ spec }: PersistentVolume): string | undefined {
   const [term, ...others] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const place = term?.matchExpressions?.find(({ key, operator }) => key === HOSTNAME && operator === 'In');
   return others.length === 0 && place?.values?.length === 1 ? place.values[0] : undefined;
+}
+
+/** Whether the board is without the disk of its volume: it has a new card, or a data disk is not mounted. */
+export function isDiskLost(volume: PersistentVolume, node: Node | undefined): boolean {
+  const disk = parseVolumeDisk(node && annotationOf(node, NODE_DISK));
+  // A board that has got a better disk still has the volumes of the old one, and says of none that its folder is missing.
+  const hasNoFolder = copyReportOf(node, volume.metadata?.name ?? '').noFolder !== undefined;
+  return hasNoFolder && disk !== undefined && disk.id !== annotationOf(volume, VOLUME_DISK);
 }

@@ -1,5 +1,8 @@
 /** What the two halves of the class `local` agree on: the controller that makes volumes, and the boards that make their folders. */
 
+import type { PersistentVolumeClaim } from './objects.ts';
+import { textHash } from './text-hash.ts';
+
 /** Provisioner of the class `local`, and the CSIDriver under whose name the boards' free space is told. */
 export const LOCAL_PROVISIONER = 'local.bramble';
 
@@ -30,6 +33,34 @@ export interface DeletedVolume {
   readonly folder: string;
   /** Its size, as a quantity. */
   readonly storage: string;
+}
+
+/** A deleted volume as its board describes it when asked. The Node's annotation has no room for this much. */
+export interface DeletedDetails extends DeletedVolume {
+  /** The claim as it was; absent for a folder that an older release put away. */
+  readonly claim?: PersistentVolumeClaim | undefined;
+  /** The disk that has the folder. */
+  readonly disk?: Pick<VolumeDisk, 'id' | 'path'>;
+  readonly isEmpty?: boolean;
+  /** Told only when one claim was asked for: counting takes its time. */
+  readonly bytes?: number | undefined;
+}
+
+/** A folder's name, and the time that the trash adds to it, must fit in the 255 bytes of a file's name. */
+export const FOLDER_LENGTH_MAX = 230;
+
+/** The name as it is if it fits; else its beginning and a hash of all of it. */
+export function fitName(name: string, lengthMax: number): string {
+  if (name.length <= lengthMax) return name;
+  const hash = textHash(name).toString(16);
+  return `${name.slice(0, lengthMax - hash.length - 1)}_${hash}`;
+}
+
+/** Namespace and name of a deleted volume's claim, and when it was deleted. */
+export function deletedClaimOf({ folder, claim }: DeletedDetails): { namespace: string; name: string; time: string } {
+  const [names = '', time = ''] = folder.split('@');
+  const [namespace = '', name = ''] = names.split('_');
+  return { namespace: claim?.metadata?.namespace ?? namespace, name: claim?.metadata?.name ?? name, time };
 }
 
 /** Reads the annotation; empty when it is absent or not ours. */

@@ -1,12 +1,18 @@
 import { type CronSchedule, parseCronSchedule } from './cron-schedule.ts';
+import { errorText } from './error-text.ts';
+import { fitName } from './local-volume.ts';
+import type { PersistentVolume } from './objects.ts';
+import { annotationOf } from './persistent-volume.ts';
 import { textHash } from './text-hash.ts';
 
 /** Annotation of a claim and its volume: when the data is copied, `nightly` or as a CronJob's schedule. */
 export const COPY_SCHEDULE = 'bramble/copy';
-/** Annotation of a claim and its volume: a time at which somebody asked for a copy besides. */
+/** Annotation of a claim and its volume: each new value asks for one copy now. */
 export const COPY_ASKED = 'bramble/copy-asked';
 /** Annotation of a new claim and its volume: the copy that it begins with, as parseCopyName() reads it. */
 export const COPY_FROM = 'bramble/copy-from';
+/** Annotation of a volume whose disk was lost: the copy that fills its folder on the new disk. It outranks COPY_FROM. */
+export const REFILL_FROM = 'bramble/refill-from';
 
 /**
  * Annotations of a pod: what its shell does before and after a copy of its volumes, so that a database's files agree. Not of the
@@ -24,9 +30,22 @@ export const COPIES_SECRET = { namespace: 'kube-system', name: 'bramble-copies' 
 /** Every board takes copies of the others' volumes here. */
 export const COPIES_PORT = 10_260;
 
-/** What holds all copies of a claim. No name in Kubernetes has an underscore, so that no two claims share one. */
+/** The longest name of a file. */
+const NAME_LENGTH_MAX = 255;
+
+/** The name of the repository with all copies of a claim. No name in Kubernetes has an underscore, so that no two claims share one. */
 export function copiesOf(namespace: string, claim: string): string {
-  return `${namespace}_${claim}`;
+  return fitName(`${namespace}_${claim}`, NAME_LENGTH_MAX);
+}
+
+/** The name of the repository with a control board's copies of the store. It has no underscore, as every claim's has. */
+export function copiesOfStore(board: string): string {
+  return `store-${board}`;
+}
+
+/** The copy that a new folder of the volume begins with, as parseCopyName() reads it. */
+export function sourceOf(volume: PersistentVolume): string | undefined {
+  return annotationOf(volume, REFILL_FROM) ?? annotationOf(volume, COPY_FROM);
 }
 
 /** A copy, named by its claim. */
@@ -51,4 +70,17 @@ export function copySchedule(text: string, copies: string, timeZone: string): Cr
   if (text !== 'nightly') return parseCronSchedule(text, timeZone);
   const minute = Number(textHash(copies) % 180n);
   return parseCronSchedule(`${minute % 60} ${2 + Math.floor(minute / 60)} * * *`, timeZone);
+}
+
+/** Why a value of `bramble/copy` would never lead to a copy; undefined for a good one. */
+export function scheduleProblem(text: string, nowMs: number): string | undefined {
+  const start = `${COPY_SCHEDULE}: ${JSON.stringify(text.slice(0, 100))} is no schedule`;
+  const advice = 'write nightly, or a cron schedule such as "0 3 * * *"';
+  try {
+    return copySchedule(text, '', 'UTC').next(nowMs) === undefined
+      ? `${start} (that day never comes): ${advice}`
+      : undefined;
+  } catch (error) {
+    return `${start} (${errorText(error).slice(0, 200)}): ${advice}`;
+  }
 }

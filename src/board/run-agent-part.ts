@@ -72,6 +72,8 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
     services: shared.services,
     guardPod: async (pod, addresses, stop) => policies.guard(pod, addresses, stop),
   };
+  const control =
+    config.role === 'control' ? (await import('./control-duties.ts')).controlDuties(board, RUN_DIR) : undefined;
   try {
     await runTogether(
       [
@@ -90,8 +92,9 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
         },
         { run: async (stop) => network(board, client, parts.runtime, { ...shared, rulesLost }, stop) },
         {
-          run: async (stop) => runProvisioner({ ...volumeOptions(board, parts.runtime), client }, stop),
+          run: async (stop) => runProvisioner({ ...volumeOptions(board, parts.runtime), client, control }, stop),
         },
+        ...(control === undefined ? [] : [control]),
         ...addressWatch(board),
         {
           run: async (stop) =>

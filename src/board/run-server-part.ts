@@ -32,7 +32,6 @@ import { parseServerFlags } from './flags/api-server-flags.ts';
 import { API_PORT, type Board, serverIdentity } from './board.ts';
 import { localClient } from './local-client.ts';
 import { HEALTH_PATHS, runPartServer } from './part-server.ts';
-import { runStoreCopies } from './store-copies.ts';
 import { addressWatch } from './watch-address.ts';
 import { userAgent } from '../api/version.ts';
 
@@ -77,7 +76,6 @@ async function serve(board: Board, keys: ControlKeys, member: StoreMember, signa
     { run: async (stop) => publish(board, keys, stop) },
     { run: async (stop) => announce(board, keys, stop) },
     { run: async (stop) => networkSettings(board, stop) },
-    { run: async (stop) => runStoreCopies(board, stop) },
     { run: async (stop) => ingress(board, names.identity, stop) },
     ...(apiAddress === undefined ? [] : [floatingAddress(board, apiAddress, names.identity)]),
   ];

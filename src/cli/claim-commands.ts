@@ -2,8 +2,12 @@ import type { Command } from 'commander';
 import type { ApiClient } from '../client/api-client.ts';
 import { copyClaim, listClaimCopies } from '../shelf/claims/claim-copies.ts';
 import { type ClaimSummary, readClaimObjects, summarizeClaims } from '../shelf/claims/claim-list.ts';
-import { listDeleted, restoreClaim } from '../shelf/claims/deleted-claims.ts';
+import { type DeletedClaim, listDeleted } from '../shelf/claims/deleted-claims.ts';
 import { freeClaim } from '../shelf/claims/free-claim.ts';
+import { moveClaim } from '../shelf/claims/move-claim.ts';
+import { restoreClaim } from '../shelf/claims/restore-claim.ts';
+import { print } from './print.ts';
+import { createProgress } from './progress.ts';
 import { table } from './table.ts';
 import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.ts';
 
@@ -17,6 +21,9 @@ interface Flags extends ClusterFlags {
 /** `namespace` is that of -n, else that of the kubeconfig's context, as with kubectl. `onlyNamespace` is that of -n alone. */
 type Scope = Flags & { readonly namespace: string; readonly onlyNamespace: string | undefined };
 type Act = (client: ApiClient, name: string, scope: Scope) => Promise<string>;
+
+/** `kubectl get pvc -o name` prints the kind before each name. */
+const KIND = /^(pvc|persistentvolumeclaims?)\//;
 
 /** Adds what people type when a board with data is gone, data was deleted by mistake, or a copy is wanted. */
 export function registerClaimCommands(program: Command): void {
@@ -35,22 +42,33 @@ export function registerClaimCommands(program: Command): void {
   add('free <claim>', 'give up a volume whose board is gone: the claim begins anew with an empty one', freeClaim)
     .option('--from-copy', 'begin with the last copy instead')
     .option('--to <board>', 'the board that gets the copy (default: the one with the most room)');
-  add('restore <claim>', 'take back the data of a claim that was deleted in the last days', restoreClaim);
-  add('deleted', 'list deleted volumes of all namespaces whose data is still there', async (client) =>
-    table(['NAMESPACE', 'CLAIM', 'SIZE', 'BOARD', 'DELETED'], await listDeleted(client)),
-  );
-  add('copy <claim>', 'copy the data now', copyClaim);
-  add('copies <claim>', 'list the copies that there are', async (client, name, scope) =>
-    table(['COPY', 'TIME'], await listClaimCopies(client, name, scope)),
-  );
+  add('move <claim>', 'move the data to another board; its pods stop meanwhile', async (client, name, scope) =>
+    moveClaim(client, name, { ...scope, progress: createProgress(process.stdout) }),
+  ).option('--to <board>', 'the board that gets the data (default: the one with the most room)');
+  add(
+    'restore <claim[@time]>',
+    'take back a claim that was deleted in the last days, with its data',
+    restoreClaim,
+  ).option('--replace', 'delete a claim that has the name by now, and its pods; its data is kept for three days');
+  add('deleted', 'list deleted claims whose data is still there', async (client, _name, { onlyNamespace }) => {
+    const found = (await listDeleted(client)).filter(({ namespace }) => namespace === (onlyNamespace ?? namespace));
+    return table(['NAMESPACE', 'CLAIM', 'SIZE', 'BOARD', 'DELETED', 'HOLDS'], found.map(deletedRow));
+  });
+  add('copy <claim>', 'copy the data now', copyClaim).option('--wait', 'wait for the copy, and fail when it fails');
+  add('copies <claim>', 'list the copies that there are', async (client, name, { namespace }) => {
+    const rows = (await listClaimCopies(client, namespace, name)).map((copy) => [copy.name, copy.time, copy.place]);
+    return rows.length === 0
+      ? `no copies of claim ${name} in namespace ${namespace}`
+      : table(['COPY', 'TIME', 'PLACE'], rows);
+  });
 }
 
 async function run(name: string, flags: Flags, act: Act): Promise<void> {
   const text = await withCluster(flags, 'claim', async (client, config) => {
     const namespace = flags.namespace ?? (config.namespace || 'default');
-    return act(client, name, { ...flags, namespace, onlyNamespace: flags.namespace });
+    return act(client, name.replace(KIND, ''), { ...flags, namespace, onlyNamespace: flags.namespace });
   });
-  process.stdout.write(`${text}\n`);
+  print(text);
 }
 
 function claimTable(summaries: readonly ClaimSummary[]): string {
@@ -64,4 +82,9 @@ function claimTable(summaries: readonly ClaimSummary[]): string {
     lastCopy ?? 'never',
   ]);
   return table(['NAMESPACE', 'CLAIM', 'BOARD', 'SIZE', 'CLASS', 'SCHEDULE', 'LAST COPY'], rows);
+}
+
+function deletedRow({ namespace, name, size, board, time, trash }: DeletedClaim): string[] {
+  const holds = trash?.isEmpty === undefined ? '-' : trash.isEmpty ? 'nothing' : 'files';
+  return [namespace, name, size, board || '-', time, holds];
 }

@@ -7,17 +7,20 @@ export function registerStoreCopy(store: Command): void {
     .description('copy what the store of this control board holds to where the copies of claims go')
     .action(async () => {
       // The store's process loads the file of its commands, and must not have all of this in memory.
-      const [{ asAdministrator }, { boardFiles }, { loadBoardConfig }, { copyStore }] = await Promise.all([
-        import('./board-commands.ts'),
-        import('../bootstrap/board-files.ts'),
-        import('../bootstrap/board-config.ts'),
+      const [{ openBoard }, { createLog }, { keeperOf }, { copyStore }] = await Promise.all([
+        import('../board/board.ts'),
+        import('../process/log.ts'),
+        import('../board/store-copy-report.ts'),
         import('../board/store-copies.ts'),
       ]);
-      const files = boardFiles();
-      const { name } = await loadBoardConfig(files.config);
       const { signal } = new AbortController();
-      await asAdministrator(files, async (client) => {
-        process.stdout.write(`${await copyStore(client, { files, name }, signal)}\n`);
-      });
+      const board = await openBoard(createLog('store-copies'), signal);
+      if (board.config.role !== 'control') throw new Error('this board is a worker: it has no member of the store');
+      const keeper = keeperOf(board, '/run/bramble');
+      try {
+        process.stdout.write(`${await copyStore(keeper, signal)}\n`);
+      } finally {
+        keeper.client.close();
+      }
     });
 }

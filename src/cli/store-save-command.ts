@@ -8,7 +8,7 @@ export function registerStoreSave(store: Command): void {
     .action(async (file: string) => {
       const [{ boardFiles }, { saveSnapshot }, { rename, stat }] = await Promise.all([
         import('../bootstrap/board-files.ts'),
-        import('../board/store-copies.ts'),
+        import('../board/store-snapshot.ts'),
         import('node:fs/promises'),
       ]);
       // Never half a backup under the name of a whole one.

@@ -1,3 +1,4 @@
+import { errorText } from '../api/error-text.ts';
 import type { Pod } from '../api/objects.ts';
 import { annotationOf, claimNamesOf } from '../api/persistent-volume.ts';
 import { isPodTerminal } from '../api/pod-facts.ts';
@@ -18,10 +19,20 @@ export interface HookOptions {
 const TIMEOUT_MS = 30 * 60_000;
 const POD_UID = 'io.kubernetes.pod.uid';
 
-/** Runs `copy` between the commands that pods with the claim have for it. @throws CopyError when one of them fails */
+/** The claim that is copied, and who hears of its hooks. */
+interface HookedClaim {
+  readonly namespace: string;
+  readonly claim: string;
+  /** Told why a `bramble/copy-after` failed. That neither spoils a good copy nor hides an earlier failure. */
+  readonly onAfterFailed: (why: string) => void;
+  /** Told when a command begins and ends. */
+  readonly onHook?: (isRunning: boolean) => void;
+}
+
+/** Runs `copy` between the commands that pods with the claim have for it. @throws CopyError when `bramble/copy-before` fails */
 export async function withHooks<T>(
   options: HookOptions,
-  { namespace, claim }: { readonly namespace: string; readonly claim: string },
+  { namespace, claim, onAfterFailed, onHook }: HookedClaim,
   copy: () => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
@@ -31,10 +42,15 @@ export async function withHooks<T>(
       pod.metadata?.namespace === namespace && !isPodTerminal(pod) && [...claimNamesOf(pod).values()].includes(claim),
   );
   try {
+    onHook?.(true);
     for (const pod of users) await runHook(options, pod, claim, COPY_BEFORE, signal);
+    onHook?.(false);
     return await copy();
   } finally {
-    for (const pod of users) await runHook(options, pod, claim, COPY_AFTER, signal);
+    onHook?.(true);
+    for (const pod of users)
+      await runHook(options, pod, claim, COPY_AFTER, signal).catch((error: unknown) => onAfterFailed(errorText(error)));
+    onHook?.(false);
   }
 }
 

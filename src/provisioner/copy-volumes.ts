@@ -1,147 +1,191 @@
-import { stat, utimes } from 'node:fs/promises';
-import { join } from 'node:path';
 import { errorText } from '../api/error-text.ts';
 import { isDeleting } from '../api/object-facts.ts';
 import type { PersistentVolume } from '../api/objects.ts';
 import { annotationOf } from '../api/persistent-volume.ts';
-import { copiesOf, COPY_ASKED, COPY_FROM, COPY_SCHEDULE, copySchedule, parseCopyName } from '../api/volume-copies.ts';
+import {
+  COPY_ASKED,
+  COPY_SCHEDULE,
+  copySchedule,
+  parseCopyName,
+  scheduleProblem,
+  sourceOf,
+} from '../api/volume-copies.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Doorbell } from '../process/doorbell.ts';
-import { writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { type HookOptions, withHooks } from './copy-hooks.ts';
-import { type CopyTargetOptions, findRepository } from './copy-target.ts';
-import { CopyError, makeCopy, readCopy, tidyCopies } from './restic.ts';
-import { FolderError } from './volume-folders.ts';
+import { copiedMs, type CopyReports, markCopied } from './copy-marks.ts';
+import { type CopyUse, repositoryFor } from './copy-rights.ts';
+import { CopyError, listAllCopies, makeCopy, readFoundCopy, type Repository, tidyCopies } from './restic.ts';
+import { FolderError, hasFolder } from './volume-folders.ts';
 
 /** What copying works with. */
-export interface CopyOptions extends CopyTargetOptions, HookOptions {
+export interface CopyOptions extends HookOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly recorder: EventRecorder;
   readonly volumes: () => readonly PersistentVolume[];
+  readonly reports: CopyReports;
+  /** The repositories of a volume: one to write, or all that have copies to read. @throws CopyError */
+  readonly open: (volume: string, use: CopyUse, signal: AbortSignal) => Promise<readonly Repository[]>;
   /** Rung when somebody asks for a copy now. */
   readonly asked: Doorbell;
-  /** Told when something has been copied. */
-  readonly onCopied: (signal: AbortSignal) => Promise<void>;
+  /** Told when a report has changed. */
+  readonly onReport: (signal: AbortSignal) => Promise<void>;
+}
+
+/** A copy that is under way. */
+interface Running {
+  /** When the pod's command that it waits for began; undefined while restic works. */
+  hookSinceMs: number | undefined;
+  ended?: Promise<void>;
 }
 
 const LOOK_MS = 30_000;
 /** After a copy that failed. */
 const AGAIN_MS = 3_600_000;
-/** Beside the volumes' folders: a file for each, as old as its last copy. */
-const COPIED = '.copied';
+/** A pod's command holds up the copies of other namespaces no longer than this. */
+const SLOW_HOOK_MS = 60_000;
+const FILES_NAMED_MAX = 3;
+const MESSAGE_LENGTH_MAX = 600;
 
 /** Copies each volume that wants it when its time has come, one after the other, until aborted. */
 export async function runCopies(options: CopyOptions, signal: AbortSignal): Promise<void> {
-  const { clock, volumes } = options;
-  const failed = new Map<string, number>();
+  const { clock, volumes, asked } = options;
+  /** By namespace. */
+  const running = new Map<string, Running>();
+  /** When each volume's last try ended, by its name. */
+  const triedMs = new Map<string, number>();
+  const isHeldUp = ({ hookSinceMs }: Running): boolean => clock.nowMs() - (hookSinceMs ?? Infinity) >= SLOW_HOOK_MS;
+  const lastTry = (volume: PersistentVolume): number => triedMs.get(volume.metadata?.name ?? '') ?? 0;
   while (!signal.aborted) {
-    for (const volume of volumes()) {
-      const name = volume.metadata?.name ?? '';
-      if (signal.aborted || !(await isDue(volume, clock.nowMs()).catch(() => false))) continue;
-      const asked = Date.parse(annotationOf(volume, COPY_ASKED) ?? '') || 0;
-      const failedMs = failed.get(name) ?? 0;
-      if (failedMs > asked && clock.nowMs() - failedMs < AGAIN_MS) continue;
-      failed.delete(name);
-      if (!(await copyVolume(options, volume, signal)) && !signal.aborted) failed.set(name, clock.nowMs());
+    // The one that has waited longest goes first: a volume that is always due must not keep out the others.
+    for (const volume of volumes().toSorted((a, b) => lastTry(a) - lastTry(b))) {
+      const namespace = volume.spec?.claimRef?.namespace ?? '';
+      if (signal.aborted || running.has(namespace) || ![...running.values()].every(isHeldUp)) continue;
+      if (!(await isDue(options, volume, lastTry(volume)))) continue;
+      const copy: Running = { hookSinceMs: undefined };
+      running.set(namespace, copy);
+      copy.ended = copyVolume(options, volume, copy, signal).finally(() => {
+        triedMs.set(volume.metadata?.name ?? '', clock.nowMs());
+        running.delete(namespace);
+        asked.ring();
+      });
     }
-    await options.asked.wait({ ms: LOOK_MS, settleMs: 0, clock }, signal);
+    await asked.wait({ ms: LOOK_MS, settleMs: 0, clock }, signal);
   }
-}
-
-/** When each volume was last copied, by copiesOf(). */
-export async function copyTimes(volumes: readonly PersistentVolume[]): Promise<Readonly<Record<string, string>>> {
-  const times = await Promise.all(
-    volumes.map(async (volume): Promise<[string, number | undefined]> => {
-      const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
-      return [copiesOf(namespace, name), await copiedMs(volume)];
-    }),
-  );
-  return Object.fromEntries(
-    times.flatMap(([copies, ms]) => (ms === undefined ? [] : [[copies, new Date(ms).toISOString()]])),
-  );
+  for (const { ended } of running.values()) await ended;
 }
 
 /** Reads the copy that the volume's claim names back, below `folder`. @returns its place @throws FolderError */
 export async function fillFrom(
-  options: CopyOptions,
+  { open, recorder, reports, onReport }: CopyOptions,
   volume: PersistentVolume,
   folder: string,
   signal: AbortSignal,
 ): Promise<string> {
   const { claimRef = {} } = volume.spec ?? {};
-  const text = annotationOf(volume, COPY_FROM) ?? '';
+  const text = sourceOf(volume) ?? '';
   const from = parseCopyName(text);
-  if (from === undefined) throw new FolderError(`"${text}" names no copy: photos and photos@3f2a91bc do`);
   try {
-    // Copies that this board keeps of another are as good.
-    const anywhere = { ...options, nodeName: '' };
-    const repository = await findRepository(anywhere, copiesOf(claimRef.namespace ?? '', from.claim), signal);
-    options.recorder.record(claimRef, 'Normal', 'Restoring', `reading ${text} from ${repository.url}`);
-    const place = await readCopy(repository, from.snapshot, folder, signal);
-    options.recorder.record(claimRef, 'Normal', 'Restored', `the volume begins with ${text}`);
+    if (from === undefined) throw new CopyError(`"${text}" names no copy: photos and photos@3f2a91bc do`);
+    const all = await listAllCopies(await open(volume.metadata?.name ?? '', 'read', signal), signal);
+    const fitting = from.snapshot === 'latest' ? all.slice(-1) : all.filter(({ id }) => id.startsWith(from.snapshot));
+    const [copy] = fitting;
+    if (copy === undefined) throw new CopyError(`there is no copy ${all.length === 0 ? `of ${from.claim}` : text}`);
+    if (fitting.length > 1) throw new CopyError(`${text} fits several copies: give more of its name`);
+    const name = `${from.claim}@${copy.id.slice(0, 8)}`;
+    recorder.record(claimRef, 'Normal', 'Restoring', `reading ${name} from ${copy.repository.place}`);
+    // An earlier failure is over, and a large copy takes hours to read.
+    await reports.noteFolder(volume, undefined);
+    await onReport(signal);
+    const place = await readFoundCopy(copy, folder, signal);
+    recorder.record(claimRef, 'Normal', 'Restored', `the volume begins with ${name} of ${copy.time}`);
     return place;
   } catch (error) {
     if (!(error instanceof CopyError)) throw error;
-    options.recorder.record(claimRef, 'Warning', 'RestoreFailed', error.message);
+    recorder.record(claimRef, 'Warning', 'RestoreFailed', error.message);
     throw new FolderError(error.message, { cause: error });
   }
 }
 
-async function copiedMs({ spec }: PersistentVolume): Promise<number | undefined> {
-  const path = spec?.local?.path ?? '';
-  return stat(markOf(path)).then(
-    ({ mtimeMs }) => Math.round(mtimeMs),
-    () => undefined,
-  );
-}
-
-async function isDue(volume: PersistentVolume, nowMs: number): Promise<boolean> {
-  const { claimRef } = volume.spec ?? {};
-  if (isDeleting(volume) || claimRef === undefined) return false;
-  const lastMs = (await copiedMs(volume)) ?? 0;
-  if ((Date.parse(annotationOf(volume, COPY_ASKED) ?? '') || 0) > lastMs) return true;
-  const schedule = annotationOf(volume, COPY_SCHEDULE);
-  if (schedule === undefined) return false;
+/** A schedule that cannot be read is never due: the controller says so in an Event, and `bramble status` names the claim. */
+async function isDue({ clock, reports }: CopyOptions, volume: PersistentVolume, triedMs: number): Promise<boolean> {
+  const copies = repositoryFor(volume, 'write');
+  const [asked, schedule] = [annotationOf(volume, COPY_ASKED), annotationOf(volume, COPY_SCHEDULE)];
+  if (copies === undefined || isDeleting(volume) || (asked ?? schedule) === undefined) return false;
+  // A copy of the folder that an earlier claim of this name left would pass for this claim's.
+  if (!(await hasFolder(volume))) return false;
+  const nowMs = clock.nowMs();
+  const [report, lastMs = 0] = [await reports.read(volume), await copiedMs(volume, nowMs)];
+  // An older release kept no report, and answered by the time in the annotation.
+  const wasAnswered = (report.id ?? report.failure) === undefined && Date.parse(asked ?? '') <= lastMs;
+  if (asked !== undefined && asked !== report.asked && !wasAnswered) return true;
+  if (report.failure !== undefined) return Math.abs(nowMs - triedMs) >= AGAIN_MS;
+  if (schedule === undefined || scheduleProblem(schedule, nowMs) !== undefined) return false;
   const sinceMs = Math.max(lastMs, Date.parse(volume.metadata?.creationTimestamp ?? '') || 0);
-  const copies = copiesOf(claimRef.namespace ?? '', claimRef.name ?? '');
   return (copySchedule(schedule, copies, 'Local').next(sinceMs) ?? Infinity) <= nowMs;
 }
 
-/** @returns whether there is a copy now */
-async function copyVolume(options: CopyOptions, volume: PersistentVolume, signal: AbortSignal): Promise<boolean> {
-  const { recorder, clock, onCopied } = options;
+/** Makes one copy, and tells how that ended by Events and in the volume's report. Never rejects. */
+async function copyVolume(
+  options: CopyOptions,
+  volume: PersistentVolume,
+  copy: Running,
+  signal: AbortSignal,
+): Promise<void> {
+  const { recorder, reports, log } = options;
+  const { claimRef = {} } = volume.spec ?? {};
+  const asked = annotationOf(volume, COPY_ASKED);
+  const warnings: string[] = [];
+  const outcome = await tryCopy(options, { volume, copy, warnings }, signal).then(
+    (id) => ({ id }),
+    async (error: unknown) => {
+      if (!(error instanceof CopyError) && !signal.aborted)
+        log.warn('a volume was not copied', { volume: volume.metadata?.name, error });
+      return { id: (await reports.read(volume)).id, failure: errorText(error).slice(0, MESSAGE_LENGTH_MAX) };
+    },
+  );
+  if (signal.aborted) return;
+  const warning = warnings.join('; ').slice(0, MESSAGE_LENGTH_MAX) || undefined;
+  if ('failure' in outcome) recorder.record(claimRef, 'Warning', 'CopyFailed', outcome.failure);
+  if (warning !== undefined) recorder.record(claimRef, 'Warning', 'CopyTrouble', warning);
+  await reports.write(volume, { asked, warning, ...outcome });
+  // Told again within minutes.
+  await options
+    .onReport(signal)
+    .catch((error: unknown) => log.debug('the Node does not tell of a copy yet', { error }));
+}
+
+/** @returns the copy's id */
+async function tryCopy(
+  options: CopyOptions,
+  { volume, copy, warnings }: { volume: PersistentVolume; copy: Running; warnings: string[] },
+  signal: AbortSignal,
+): Promise<string> {
+  const { recorder, clock } = options;
   const { claimRef = {}, local } = volume.spec ?? {};
   const { namespace = '', name: claim = '' } = claimRef;
   const path = local?.path ?? '';
-  try {
-    const startMs = clock.nowMs();
-    const repository = await findRepository(options, copiesOf(namespace, claim), signal);
-    const copy = async (): Promise<string> => makeCopy(repository, path, signal);
-    const id = await withHooks(options, { namespace, claim }, copy, signal);
-    await tidyCopies(repository, clock.nowMs(), signal);
-    await writeFileAtomic(markOf(path), `${id}\n`, 0o644);
-    // A copy is as old as its start: whoever has asked since then wants what was written meanwhile.
-    await utimes(markOf(path), new Date(startMs), new Date(startMs));
-    const tookSeconds = Math.ceil((clock.nowMs() - startMs) / 1000);
-    const message = `copied as ${claim}@${id.slice(0, 8)} to ${repository.url} in ${tookSeconds} s, and checked`;
-    recorder.record(claimRef, 'Normal', 'Copied', message);
-    // Told again within minutes.
-    await onCopied(signal).catch((error: unknown) =>
-      options.log.debug('the Node does not tell of a copy yet', { error }),
-    );
-    return true;
-  } catch (error) {
-    if (signal.aborted) return false;
-    if (!(error instanceof CopyError))
-      options.log.warn('a volume was not copied', { volume: volume.metadata?.name, error });
-    recorder.record(claimRef, 'Warning', 'CopyFailed', errorText(error));
-    return false;
-  }
-}
-
-function markOf(path: string): string {
-  return join(path, '..', COPIED, path.split('/').at(-1) ?? '');
+  const startMs = clock.nowMs();
+  const [repository] = await options.open(volume.metadata?.name ?? '', 'write', signal);
+  if (repository === undefined) throw new CopyError('there is no place for copies');
+  const onUnreadable = (files: readonly string[]): void => {
+    const names = files.slice(0, FILES_NAMED_MAX).map((file) => file.replace(`${path}/`, ''));
+    warnings.push(`the copy lacks ${files.length} unreadable file(s): ${names.join(', ')}`);
+  };
+  const hooks = {
+    namespace,
+    claim,
+    onAfterFailed: (why: string) => void warnings.push(why),
+    onHook: (isRunning: boolean) => void (copy.hookSinceMs = isRunning ? clock.nowMs() : undefined),
+  };
+  const id = await withHooks(options, hooks, async () => makeCopy(repository, path, signal, onUnreadable), signal);
+  await tidyCopies(repository, clock.nowMs(), signal);
+  await markCopied(volume, id, Math.max(startMs, Date.parse(volume.metadata?.creationTimestamp ?? '') || 0));
+  const tookSeconds = Math.ceil((clock.nowMs() - startMs) / 1000);
+  const message = `copied as ${claim}@${id.slice(0, 8)} to ${repository.place} in ${tookSeconds} s, and checked`;
+  recorder.record(claimRef, 'Normal', 'Copied', message);
+  return id;
 }

@@ -17,13 +17,17 @@ import { Doorbell } from '../process/doorbell.ts';
 import type { Log } from '../process/log.ts';
 import { pause } from '../process/pause.ts';
 import { runTogether } from '../process/run-together.ts';
-import { runCopyServer } from './copy-server.ts';
-import type { BoardIdentity } from './copy-target.ts';
+import { Turns } from '../process/turns.ts';
+import type { ClientIdentity } from './board-request.ts';
+import type { Calls } from './call-server.ts';
+import { openCopies } from './copy-access.ts';
+import { CopyReports } from './copy-marks.ts';
+import { type CopyServerOptions, runCopyServer } from './copy-server.ts';
 import { type CopyOptions, fillFrom, runCopies } from './copy-volumes.ts';
 import { DiskNotices } from './disk-notices.ts';
 import { onShare } from './nfs-share.ts';
 import { COPIES } from './volume-disk.ts';
-import { emptyTrash, ensureFolder, FolderError, isDiskError, removeFolder } from './volume-folders.ts';
+import { emptyTrash, ensureFolder, FolderError, hasFolder, isDiskError, removeFolder } from './volume-folders.ts';
 import { VolumeSizes } from './volume-sizes.ts';
 
 /** What runProvisioner() works with. */
@@ -33,7 +37,13 @@ export interface ProvisionerOptions {
   /** The folder for volumes; on the best disk unless set. */
   readonly volumesDir?: string;
   /** Copies go to where it takes these. */
-  readonly copies: Pick<CopyOptions, 'runDir' | 'runtime'> & { readonly identity: BoardIdentity };
+  readonly copies: {
+    readonly runDir: string;
+    readonly runtime: CopyOptions['runtime'];
+    readonly identity: ClientIdentity & Pick<CopyServerOptions, 'servingCertFile' | 'servingKeyFile'>;
+  };
+  /** A control board's further calls, and its relay to the copies. */
+  readonly control?: Pick<CopyServerOptions, 'calls' | 'relay'> | undefined;
   /** Where this board takes copies of others. */
   readonly address: string;
   readonly clock: Clock;
@@ -42,6 +52,8 @@ export interface ProvisionerOptions {
 
 const SIZES_MS = 10 * 60_000;
 const AGAIN_MS = 60_000;
+/** A volume that is being filled from a large copy keeps its worker for hours. */
+const WORKERS = 6;
 
 /** Makes, copies and puts away the folders of volumes on this board's disk, and tells where new ones go, until aborted. */
 export async function runProvisioner(options: ProvisionerOptions, signal: AbortSignal): Promise<void> {
@@ -51,19 +63,35 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
   const volumes = (): readonly PersistentVolume[] => informer.lister.list();
   const recorder = createEventRecorder({ client, component: 'local-volumes', host: nodeName, clock, log });
   const sizes = new VolumeSizes(recorder, log);
-  const notices = new DiskNotices({ ...options, volumes, recorder });
+  const reports = new CopyReports();
+  const notices = new DiskNotices({ ...options, volumes, reports, recorder });
   const copying: CopyOptions = {
-    ...copies,
+    runtime: copies.runtime,
     client,
     nodeName,
     clock,
     log,
     recorder,
     volumes,
+    reports,
+    open: async (volume, use, stop) => openCopies({ ...copies, client, nodeName }, { volume, use }, stop),
     asked: new Doorbell(),
-    onCopied: async (stop) => notices.tell(stop),
+    onReport: async (stop) => notices.tell(stop),
   };
-  const folder = (): string | undefined => (notices.root === undefined ? undefined : join(notices.root, COPIES));
+  const folders = (): readonly string[] => notices.roots.map((root) => join(root, COPIES));
+  const calls: Calls = {
+    ...options.control?.calls,
+    deleted: { callers: ['api', 'administrator'], run: async (body) => notices.deleted(body) },
+    'has-folder': {
+      callers: ['api', 'administrator'],
+      run: async ({ volume: name = '' }) => {
+        const volume = informer.lister.get('', name);
+        return volume !== undefined && hasFolder(volume);
+      },
+    },
+  };
+  /** Each restic takes its share of a small board's memory, so copies are read one at a time. */
+  const filling = new Turns();
 
   /** Brings a volume's folder on a disk of this board, or what is mounted as if it were one, to what the volume says. */
   const keepFolder = async (volume: PersistentVolume, stop: AbortSignal): Promise<void> => {
@@ -71,8 +99,11 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
       await removeFolder(volume, clock.nowMs());
       return notices.tell(stop);
     }
-    await ensureFolder(volume, clock.nowMs(), async (path) => fillFrom(copying, volume, path, stop));
+    const fill = async (path: string): Promise<string> =>
+      filling.run('fill', async () => fillFrom(copying, volume, path, stop));
+    await ensureFolder(volume, clock.nowMs(), fill);
     await sizes.limit(volume);
+    if (annotationOf(volume, COPY_ASKED) !== undefined) copying.asked.ring();
   };
 
   /** Volumes whose folders are on a file server for sure: looking there takes a mount. */
@@ -92,8 +123,7 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
   const queueFor = (name: string): WorkQueue => createWorkQueue({ name, clock, log, maxDelayMs: AGAIN_MS });
   // A file server that hangs holds up its own volumes alone.
   const [onDisk, onServers] = [queueFor('local-volumes'), queueFor('nfs-volumes')];
-  informer.onChange((before, now) => {
-    if (before && now && annotationOf(before, COPY_ASKED) !== annotationOf(now, COPY_ASKED)) copying.asked.ring();
+  informer.onChange((_before, now) => {
     if (now !== undefined) (now.spec?.nfs === undefined ? onDisk : onServers).add(now.metadata?.name ?? '');
   });
   const reconcile = async (queue: WorkQueue, name: string, stop: AbortSignal): Promise<void> => {
@@ -101,14 +131,17 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
     if (volume === undefined || (isDeleting(volume) && !isHeld(volume))) return;
     try {
       await (queue === onDisk ? keepFolder : keepOnServer)(volume, stop);
-      if (isDeleting(volume)) await release(client, volume, stop);
+      if (isDeleting(volume)) return await release(client, volume, stop);
+      await reports.noteFolder(volume, undefined);
     } catch (error) {
       if (!(error instanceof FolderError) && !isDiskError(error)) throw error;
       const { claimRef } = volume.spec ?? {};
       const about = [referenceTo(volume, 'v1', 'PersistentVolume'), ...(claimRef === undefined ? [] : [claimRef])];
       for (const one of about) recorder.record(one, 'Warning', 'NoFolder', `${nodeName}: ${errorText(error)}`);
+      await reports.noteFolder(volume, errorText(error));
       queue.addAfter(name, AGAIN_MS);
     }
+    await notices.tell(stop);
   };
   const watchSizes = async (stop: AbortSignal): Promise<void> => {
     while (!stop.aborted) {
@@ -121,10 +154,11 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
     name,
     informers: [informer],
     queue,
+    workers: WORKERS,
     reconcile: async (volume, stop) => reconcile(queue, volume, stop),
     log,
   });
-  const copyServer = { ...copies.identity, host: address, folder, clock, log };
+  const copyServer = { ...copies.identity, host: address, folders, calls, relay: options.control?.relay, clock, log };
   const parts = [
     { run: async (stop: AbortSignal) => runController(controllerOf('local-volumes', onDisk), stop) },
     { run: async (stop: AbortSignal) => runController(controllerOf('nfs-volumes', onServers), stop) },

@@ -23,6 +23,13 @@ export async function findDisk(given?: string): Promise<VolumeDisk> {
   return { id: await diskIdOf(path), path, bytes: await bytesFor(path) };
 }
 
+/** Every folder of volumes that this board has used: an earlier disk keeps its trash and its copies when a better one comes. */
+export async function usedRoots(given?: string): Promise<readonly string[]> {
+  const paths = given === undefined ? [...candidates(await readMounts()), ON_SYSTEM_DISK] : [given];
+  const ids = await Promise.all(paths.map(async (path) => readDiskId(path).catch(() => undefined)));
+  return paths.filter((_path, i) => ids[i] !== undefined && ids.indexOf(ids[i]) === i);
+}
+
 async function bestPlace(): Promise<Place> {
   const disks = await Promise.all(candidates(await readMounts()).map(placeAt));
   return choosePlace(await placeAt(ON_SYSTEM_DISK), disks);

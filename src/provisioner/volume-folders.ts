@@ -1,10 +1,20 @@
-import { chmod, lstat, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, opendir, readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type DeletedVolume, VOLUME_DISK, VOLUME_RESTORED } from '../api/local-volume.ts';
-import type { PersistentVolume } from '../api/objects.ts';
+import { errorText } from '../api/error-text.ts';
+import {
+  type DeletedDetails,
+  type DeletedVolume,
+  fitName,
+  FOLDER_LENGTH_MAX,
+  VOLUME_DISK,
+  VOLUME_RESTORED,
+} from '../api/local-volume.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../api/objects.ts';
 import { annotationOf } from '../api/persistent-volume.ts';
+import { claimOfVolume } from '../api/remembered-claim.ts';
 import { textOrder } from '../api/text-order.ts';
-import { COPY_FROM } from '../api/volume-copies.ts';
+import { sourceOf } from '../api/volume-copies.ts';
+import { exec } from '../host/exec.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import { readDiskId } from './volume-disk.ts';
 
@@ -16,6 +26,10 @@ const UNFINISHED = '.unfinished';
 const TRASH = '.trash';
 /** How large the volumes were that wait there. */
 const SIZES = '.trash-sizes';
+/** The claims that they had, as JSON. */
+const CLAIMS = '.trash-claims';
+/** A million files on a slow card. */
+const REMOVE_MS = 3_600_000;
 
 const TRASH_MS = 3 * 86_400_000;
 /** Full, over its quota, read-only, failing, damaged. */
@@ -56,18 +70,29 @@ export async function ensureFolder(
   await writeFileAtomic(ownerFile(path), `${name}\n`, 0o644);
   const restored = annotationOf(volume, VOLUME_RESTORED);
   if (restored !== undefined) await takeBack(dirname(path), restored, path);
-  else if (fill !== undefined && annotationOf(volume, COPY_FROM) !== undefined) await makeAside(path, fill);
+  else if (fill !== undefined && sourceOf(volume) !== undefined) await makeAside(path, fill);
   else await makeAside(path, makeEmpty);
+}
+
+/** Whether the volume's folder is there, whole, and its own. */
+export async function hasFolder(volume: PersistentVolume): Promise<boolean> {
+  const path = volume.spec?.local?.path ?? '';
+  return (await ownerOf(path).catch(() => undefined)) === volume.metadata?.name && (await isThere(path));
 }
 
 /** A volume is there when all is in it: until then its pod waits. */
 async function makeAside(path: string, fill: (folder: string) => Promise<string>): Promise<void> {
   const aside = join(dirname(path), UNFINISHED, basename(path));
   await makeFolder(dirname(aside));
-  await rm(aside, { recursive: true, force: true });
+  await removeTree(aside);
   await makeFolder(aside);
   await rename(await fill(aside), path);
-  await rm(aside, { recursive: true, force: true });
+  await removeTree(aside);
+}
+
+/** Not by Node's `rm`, which fails at folders nested beyond the 4,096 bytes of a path. */
+export async function removeTree(path: string): Promise<void> {
+  await exec(['rm', '--recursive', '--force', '--one-file-system', '--', path], { timeoutMs: REMOVE_MS });
 }
 
 async function makeEmpty(folder: string): Promise<string> {
@@ -84,19 +109,24 @@ export async function removeFolder(volume: PersistentVolume, nowMs: number): Pro
   await checkDisk(volume, dirname(path));
   if ((await ownerOf(path)) !== volume.metadata?.name) return; // put away already
   const storage = String(volume.spec?.capacity?.['storage'] ?? 0);
-  if (await isThere(path)) await putAway(path, nowMs, storage);
+  if (await isThere(path)) await putAway(path, nowMs, storage, claimOfVolume(volume));
   await rm(ownerFile(path), { force: true });
 }
 
-/** Deletes for good what was put away more than three days ago. */
-export async function emptyTrash(root: string, nowMs: number): Promise<void> {
-  const trash = join(root, TRASH);
-  for (const name of await readdir(trash).catch(() => [])) {
+/** Deletes for good what was put away more than three days ago. One failure stops no other. @returns the failures */
+export async function emptyTrash(root: string, nowMs: number): Promise<readonly string[]> {
+  const failures: string[] = [];
+  for (const name of await readdir(join(root, TRASH)).catch(() => [])) {
     const ageMs = nowMs - Date.parse(name.split('@')[1] ?? '');
     if (!(ageMs > TRASH_MS)) continue; // nor what a person has put there, under a name without a time
-    await rm(join(trash, name), { recursive: true, force: true });
-    await rm(join(root, SIZES, name), { force: true });
+    try {
+      await removeTree(trashPath(root, name));
+      await removeNotes(root, name);
+    } catch (error) {
+      failures.push(`${name}: ${errorText(error).slice(0, 300)}`);
+    }
   }
+  return failures;
 }
 
 /**
@@ -112,7 +142,8 @@ export async function correctTrash(root: string, sinceMs: number, byMs: number, 
     // One that was put away since then has the right time.
     if (!(putAwayMs >= sinceMs + byMs && putAwayMs <= nowMs)) continue;
     const corrected = `${folder}@${new Date(putAwayMs).toISOString()}`;
-    await rename(join(root, SIZES, name), join(root, SIZES, corrected)).catch(() => undefined); // has none
+    for (const notes of [SIZES, CLAIMS])
+      await rename(join(root, notes, name), join(root, notes, corrected)).catch(() => undefined); // has none
     await rename(join(root, TRASH, name), join(root, TRASH, corrected));
   }
 }
@@ -128,11 +159,38 @@ export async function deletedVolumes(root: string): Promise<readonly DeletedVolu
   return found.toSorted((a, b) => textOrder(b.folder.split('@')[1], a.folder.split('@')[1]));
 }
 
-async function putAway(path: string, nowMs: number, storage: string): Promise<void> {
+/** The deleted volumes of one disk with their claims, newest first. */
+export async function describeDeleted(root: string): Promise<readonly DeletedDetails[]> {
+  const disk = { id: (await readDiskId(root)) ?? '', path: root };
+  const found: DeletedDetails[] = [];
+  for (const one of await deletedVolumes(root)) {
+    const text = await readFileIfThere(join(root, CLAIMS, one.folder));
+    const claim = text === undefined ? undefined : (JSON.parse(text) as PersistentVolumeClaim);
+    found.push({ ...one, claim, disk, isEmpty: await isEmptyFolder(trashPath(root, one.folder)) });
+  }
+  return found;
+}
+
+/** Where a deleted volume's data waits. */
+export function trashPath(root: string, folder: string): string {
+  return join(root, TRASH, folder);
+}
+
+async function isEmptyFolder(path: string): Promise<boolean> {
+  const folder = await opendir(path).catch(() => undefined);
+  try {
+    return (await folder?.read()) === null;
+  } finally {
+    await folder?.close();
+  }
+}
+
+async function putAway(path: string, nowMs: number, storage: string, claim?: PersistentVolumeClaim): Promise<void> {
   const root = dirname(path);
   await makeFolder(join(root, TRASH));
   await makeFolder(join(root, SIZES));
-  const folder = `${basename(path)}@${new Date(nowMs).toISOString()}`;
+  const folder = `${fitName(basename(path), FOLDER_LENGTH_MAX)}@${new Date(nowMs).toISOString()}`;
+  if (claim !== undefined) await writeFileAtomic(join(root, CLAIMS, folder), JSON.stringify(claim));
   await writeFileAtomic(join(root, SIZES, folder), `${storage}\n`, 0o644);
   await rename(path, join(root, TRASH, folder));
 }
@@ -142,7 +200,11 @@ async function takeBack(root: string, folder: string, path: string): Promise<voi
   await rename(join(root, TRASH, folder), path).catch((error: unknown) => {
     throw new FolderError(`${folder} is not there any more`, { cause: error });
   });
-  await rm(join(root, SIZES, folder), { force: true });
+  await removeNotes(root, folder);
+}
+
+async function removeNotes(root: string, folder: string): Promise<void> {
+  for (const notes of [SIZES, CLAIMS]) await rm(join(root, notes, folder), { force: true });
 }
 
 async function checkDisk(volume: PersistentVolume, root: string): Promise<void> {

@@ -50,12 +50,19 @@ void t.test('withHooks() copies between the commands of the pod that has the cla
   };
   const { signal } = new AbortController();
   const copy = async (): Promise<void> => void done.push('copy');
+  const afterwards: string[] = [];
+  const claim = { namespace: 'home', claim: 'data', onAfterFailed: (why: string) => void afterwards.push(why) };
   const options = { client, nodeName: 'w1', runtime };
-  await withHooks(options, { namespace: 'home', claim: 'data' }, copy, signal);
+  await withHooks(options, claim, copy, signal);
   t.same(done, ['postgres: dump', 'copy', 'postgres: tidy']);
 
   exitCode = 1;
   done.length = 0;
-  await t.rejects(withHooks(options, { namespace: 'home', claim: 'data' }, copy, signal), /ended with 1: no room/);
+  await t.rejects(
+    withHooks(options, claim, copy, signal),
+    /copy-before .*ended with 1: no room/,
+    'the first failure is told',
+  );
+  t.match(afterwards.join(), /copy-after .*ended with 1/);
   t.notOk(done.includes('copy'), 'no copy of a database that has not come to rest');
 });

@@ -18,7 +18,10 @@ function node(name: string, bytes: number, status = 'True'): Node {
 
 void t.test('othersOf() names boards that are up, the largest disk first, and not oneself', (t) => {
   const all = [node('w1', 10), node('w2', 30), node('w3', 90, 'Unknown'), node('w4', 20), node('w5', 0)];
-  t.same(othersOf(all, 'w4'), ['at-w2', 'at-w1']);
+  t.same(
+    othersOf(all, 'w4').map(({ metadata }) => metadata?.name),
+    ['w2', 'w1'],
+  );
   t.end();
 });
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { createHttpServer } from '../../src/wire/http.ts';
-import { answer } from '../../src/provisioner/copy-server.ts';
+import { answerFromFolder, parseRestPath } from '../../src/provisioner/rest-folder.ts';
 import { listCopies, makeCopy, readCopy, type Repository, tidyCopies } from '../../src/provisioner/restic.ts';
 
 // The real restic, against our own server of its protocol.
@@ -13,8 +13,12 @@ void t.test('a folder is copied to another board, checked, and read back as it w
   const { signal } = new AbortController();
   const folder = await mkdtemp(join(tmpdir(), 'bramble-copies-'));
   const server = createHttpServer((request, response) => {
+    const path = parseRestPath(request.url ?? '');
+    if (path === undefined) throw new Error(`restic asks for ${request.url}`);
     // restic leaves when it has seen enough.
-    answer(request, response, join(folder, 'there')).catch(() => response.destroy());
+    answerFromFolder({ request, response, path }, join(folder, 'there', path.repository)).catch(() =>
+      response.destroy(),
+    );
   });
   t.teardown(async () => {
     server.close();

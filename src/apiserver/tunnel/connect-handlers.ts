@@ -10,7 +10,7 @@ import { passMessages, textProtocol } from './pass-messages.ts';
 import { passUpgrade } from './pass-upgrade.ts';
 import { podTarget, serviceTarget } from './proxy-target.ts';
 import { streamQuery } from './stream-query.ts';
-import { kubeletTarget, pathOf, type Target } from './target.ts';
+import { kubeletTarget, nodeTarget, pathOf, type Target } from './target.ts';
 
 /** The streams between clients and kubelets, pods and services, by `<resource>/<subresource>`. */
 export function createConnectHandlers(tls: () => KubeletTls): ConnectHandlers {
@@ -73,7 +73,7 @@ export function createConnectHandlers(tls: () => KubeletTls): ConnectHandlers {
     ['pods/attach', stream('attach')],
     ['pods/portforward', portForward],
     ['pods/log', log],
-    ['nodes/proxy', proxy(({ registry, name }, path) => kubeletTarget(registry, name.split(':')[0] ?? '', path))],
+    ['nodes/proxy', proxy(({ registry, name }, path) => nodeTarget(registry, name, path))],
     ['pods/proxy', proxy(({ registry, namespace, name }, path) => podTarget({ registry, namespace, name, path }))],
     [
       'services/proxy',

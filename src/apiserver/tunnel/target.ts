@@ -1,5 +1,6 @@
 import type { Node } from '../../api/objects.ts';
 import { StatusError } from '../../api/status.ts';
+import { COPIES_PORT } from '../../api/volume-copies.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 
 /** Where a request goes on to. */
@@ -28,6 +29,13 @@ export async function kubeletTarget(registry: RegistryAccess, nodeName: string, 
     return { scheme: 'https', host: address, port: port === 0 ? KUBELET_PORT : port, path, node: nodeName };
   }
   throw new StatusError('InternalError', `no preferred addresses found; known addresses: ${JSON.stringify(addresses)}`);
+}
+
+/** Where `nodes/<name>[:port]/proxy` leads: to the kubelet, or to the board's server of copies, which has the same certificate. */
+export async function nodeTarget(registry: RegistryAccess, name: string, path: string): Promise<Target> {
+  const [nodeName = '', port] = name.split(':');
+  const kubelet = await kubeletTarget(registry, nodeName, path);
+  return port === String(COPIES_PORT) ? { ...kubelet, port: COPIES_PORT } : kubelet;
 }
 
 /** A path of segments, each escaped, with a query. */

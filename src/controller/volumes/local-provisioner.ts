@@ -1,6 +1,7 @@
 import {
   FOLDER_FINALIZER,
   LOCAL_PROVISIONER,
+  NFS_PROVISIONER,
   NODE_DISK,
   parseVolumeDisk,
   VOLUME_NODE,
@@ -22,7 +23,7 @@ import { referenceTo } from '../../client/event-recorder.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../client/resources.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { type CreateController, keyOf, queuedController, queueEach, splitKey } from '../controller.ts';
-import { freeBytes, growth, localVolume, refusal, withWishes } from '../../api/local-volume-plan.ts';
+import { freeBytes, growth, localVolume, refusal, whyNoCopies, withWishes } from '../../api/local-volume-plan.ts';
 import { BY_NODE, deleteReleased } from './provisioned-volumes.ts';
 
 /**
@@ -67,10 +68,12 @@ export const createLocalProvisioner: CreateController = (context) => {
   /** Lets the volume follow its claim. A folder grows by being allowed to. */
   const follow = async (claim: PersistentVolumeClaim, volumeName: string, signal: AbortSignal): Promise<void> => {
     const found = volumes.lister.get('', volumeName);
-    if (found === undefined || annotationOf(found, PROVISIONED_BY) !== LOCAL_PROVISIONER) return;
-    if (claim.status?.phase !== 'Bound') return;
+    if (found === undefined || claim.status?.phase !== 'Bound') return;
+    const provisioner = annotationOf(found, PROVISIONED_BY);
+    if (provisioner !== LOCAL_PROVISIONER && provisioner !== NFS_PROVISIONER) return;
     const wished = withWishes(found, claim);
     const volume = wished === found ? found : await context.client.update(persistentVolumes, wished, { signal });
+    if (provisioner !== LOCAL_PROVISIONER) return;
     const storage = growth(claim, volume);
     if (storage !== undefined) {
       const nodeName = volume.metadata?.labels?.[VOLUME_NODE] ?? '';
@@ -93,6 +96,8 @@ export const createLocalProvisioner: CreateController = (context) => {
     const { namespace, name } = splitKey(key);
     const claim = claims.lister.get(namespace, name);
     if (claim === undefined || isDeleting(claim)) return;
+    const noCopies = whyNoCopies(claim, volumes.lister.get('', claim.spec?.volumeName ?? ''), context.clock.nowMs());
+    if (noCopies !== undefined) tell(claim, 'Warning', 'NeverCopied', noCopies);
     // A claim whose volume was made beforehand names no provisioner.
     if (claim.spec?.volumeName) return follow(claim, claim.spec.volumeName, signal);
     if (annotationOf(claim, STORAGE_PROVISIONER) !== LOCAL_PROVISIONER) return;

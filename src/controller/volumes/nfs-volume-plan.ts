@@ -1,5 +1,5 @@
 import { isConditionTrue } from '../../api/condition.ts';
-import { FOLDER_FINALIZER, NFS_PROVISIONER, VOLUME_NODE } from '../../api/local-volume.ts';
+import { fitName, FOLDER_FINALIZER, FOLDER_LENGTH_MAX, NFS_PROVISIONER, VOLUME_NODE } from '../../api/local-volume.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../api/objects.ts';
 import { classOfClaim, PROVISIONED_BY, referenceToClaim, requestedSize } from '../../api/persistent-volume.ts';
 
@@ -33,7 +33,7 @@ export function nfsVolume(claim: PersistentVolumeClaim, storageClass: StorageCla
       storageClassName: classOfClaim(claim),
       claimRef: referenceToClaim(claim),
       ...(mountOptions === undefined ? {} : { mountOptions }),
-      nfs: { server, path: `${path.replace(/\/+$/, '')}/${namespace}_${name}` },
+      nfs: { server, path: `${path.replace(/\/+$/, '')}/${fitName(`${namespace}_${name}`, FOLDER_LENGTH_MAX)}` },
     },
   };
 }

@@ -1,13 +1,13 @@
 import { copyTimeOf } from '../../api/copy-reports.ts';
-import { homeOf } from '../../api/local-volume-plan.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf, classOfClaim, requestedSize, sizeOf } from '../../api/persistent-volume.ts';
 import { copiesOf, COPY_SCHEDULE } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
+import { type ClaimPlace, placeOf } from './claim-place.ts';
 
 /** The objects that say where claims' data is. */
-export interface ClaimObjects {
+interface ClaimObjects {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly volumes: readonly PersistentVolume[];
   readonly nodes: readonly Node[];
@@ -54,16 +54,12 @@ export function summarizeClaims(objects: ClaimObjects): readonly ClaimSummary[] 
   });
 }
 
-/** Where a claim's data is; each part is undefined when the cluster does not have it. */
-export interface ClaimPlace {
-  readonly volume: PersistentVolume | undefined;
-  readonly home: string | undefined;
-  readonly node: Node | undefined;
-}
-
-/** The claim's volume, and the board that has it. */
-export function placeOf(claim: PersistentVolumeClaim, objects: Omit<ClaimObjects, 'claims'>): ClaimPlace {
-  const volume = objects.volumes.find(({ metadata }) => metadata?.name === claim.spec?.volumeName);
-  const home = volume === undefined ? undefined : homeOf(volume);
-  return { volume, home, node: objects.nodes.find(({ metadata }) => metadata?.name === home) };
+/** One claim, and where its data is. @throws StatusError NotFound */
+export async function readClaimPlace(
+  client: ApiClient,
+  namespace: string,
+  name: string,
+): Promise<ClaimPlace & { readonly claim: PersistentVolumeClaim }> {
+  const claim = await client.get(persistentVolumeClaims, namespace, name);
+  return { claim, ...placeOf(claim, await readClaimObjects(client, namespace)) };
 }

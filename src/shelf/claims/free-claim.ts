@@ -1,87 +1,106 @@
 import { isConditionTrue } from '../../api/condition.ts';
-import type { Node, PersistentVolumeClaim, Pod } from '../../api/objects.ts';
-import { claimNamesOf, requestedSize } from '../../api/persistent-volume.ts';
+import { homeOf, isDiskLost, roomiest } from '../../api/local-volume-plan.ts';
+import { FOLDER_FINALIZER } from '../../api/local-volume.ts';
+import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
+import { requestedSize } from '../../api/persistent-volume.ts';
 import { parseUnits } from '../../api/quantity.ts';
+import { ownMarks } from '../../api/remembered-claim.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.ts';
-import { roomiest } from '../../api/local-volume-plan.ts';
-import { homeOf } from '../../api/local-volume-plan.ts';
-import { makeVolumeAhead } from './volume-ahead.ts';
+import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
+import { listClaimCopies } from './claim-copies.ts';
+import { readClaimPlace } from './claim-list.ts';
+import { deleteClaim, makeVolumeAhead, takeVolume, volumeAheadOf } from './volume-ahead.ts';
 
-/** Binders and provisioners wrote these on the claim; a new one gets its own. */
-const NOT_TAKEN_ALONG = /^(pv|volume(\.beta)?)\.kubernetes\.io\//;
-const GONE_LOOKS = 120;
+interface FreeOptions {
+  readonly namespace: string;
+  readonly fromCopy?: boolean;
+  readonly to?: string | undefined;
+}
 
-/** Makes the claim anew, and ends pods that hold the old one on a board that cannot say they have ended. */
-export async function freeClaim(
-  client: ApiClient,
-  name: string,
-  { namespace, fromCopy, to }: { readonly namespace: string; readonly fromCopy?: boolean; readonly to?: string },
-): Promise<string> {
-  const claim = await client.get(persistentVolumeClaims, namespace, name);
-  const volumeName = claim.spec?.volumeName ?? '';
-  if (volumeName === '') return `claim ${name} has no volume: nothing is to be given up`;
-  const volume = await client.get(persistentVolumes, '', volumeName);
-  const home = homeOf(volume);
-  const boards = (await client.list(nodes)).items;
-  const board = boards.find(({ metadata }) => metadata?.name === home);
+/** Makes a claim anew whose board or disk is gone: empty, or with its last copy. */
+export async function freeClaim(client: ApiClient, name: string, options: FreeOptions): Promise<string> {
+  const { namespace, fromCopy, to } = options;
+  const begun = volumeAheadOf((await client.list(persistentVolumes)).items, { namespace, name });
+  const place = await readClaimPlace(client, namespace, name).catch((error: unknown) => {
+    if (begun === undefined || !isReason(error, 'NotFound')) throw error;
+  });
+  if (place === undefined || begun !== undefined) {
+    if (begun !== undefined) await takeVolume(client, begun, place?.isUp === true ? undefined : place?.home);
+    return `claim ${name} has the volume that an earlier command made for it, on ${begun && homeOf(begun)}`;
+  }
+  const { claim, volume, home, node, isUp } = place;
+  if (volume === undefined) return `claim ${name} has no volume: nothing is to be given up`;
   if (home === undefined) throw new Error(`the volume of claim ${name} is not on one board: nothing is lost`);
-  if (board !== undefined && isConditionTrue(board, 'Ready'))
+  if (isUp && !isDiskLost(volume, node))
     throw new Error(
       `${home}, which has the data of claim ${name}, is up: nothing is lost. To delete the data: kubectl delete pvc ${name}`,
     );
-  const { uid = '', labels = {}, annotations = {} } = claim.metadata ?? {};
-  const candidates = to === undefined ? boards : boards.filter(({ metadata }) => metadata?.name === to);
-  const place = fromCopy === true ? await makeFromCopy(client, claim, candidates) : undefined;
-  await client.delete(persistentVolumeClaims, { namespace, name }, { preconditions: { uid } });
-  for (const { metadata } of await usersOn(client, claim, home))
-    await client
-      .delete(pods, { namespace, name: metadata?.name ?? '' }, { gracePeriodSeconds: 0 })
-      .catch(ignoring('NotFound'));
-  await untilGone(client, claim);
-  const { volumeName: _, ...spec } = claim.spec ?? {};
-  const kept = Object.entries(annotations).filter(([key]) => key !== COPY_FROM && !NOT_TAKEN_ALONG.test(key));
-  const fresh = {
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { namespace, name, labels, annotations: Object.fromEntries(kept) },
-    spec,
-  } as const;
-  // A StatefulSet may have been faster.
-  await client.create(persistentVolumeClaims, fresh).catch(ignoring('AlreadyExists'));
-  return `claim ${name} begins ${place === undefined ? 'anew' : `with its last copy, on ${place}`}. Should ${home} come back, its data can be had there for three days: bramble claim deleted`;
+  const silentBoard = isUp ? undefined : home;
+  const start =
+    fromCopy === true
+      ? await beginWithCopy(client, claim, { to, silentBoard })
+      : await beginEmpty(client, claim, silentBoard);
+  if (!isUp)
+    return `claim ${name} begins ${start}. Should ${home} come back, its data can be had there for three days: bramble claim deleted`;
+  await letGo(client, volume);
+  return `claim ${name} begins ${start}`;
 }
 
-/** @returns the board that has the copy's volume */
-async function makeFromCopy(
+/** The board that gets a claim's data: `to`, or the one with the most room. @throws Error when none can take it */
+export async function chooseBoard(
   client: ApiClient,
   claim: PersistentVolumeClaim,
-  candidates: readonly Node[],
+  { to, except }: { readonly to: string | undefined; readonly except?: string },
+): Promise<Node> {
+  const boards = (await client.list(nodes)).items.filter(({ metadata }) => metadata?.name !== except);
+  const candidates = to === undefined ? boards : boards.filter(({ metadata }) => metadata?.name === to);
+  const node = roomiest(candidates, (await client.list(persistentVolumes)).items, parseUnits(requestedSize(claim)));
+  if (node !== undefined) return node;
+  const size = `${requestedSize(claim)} for claim ${claim.metadata?.name}`;
+  if (to === undefined) throw new Error(`no board is up that has room of ${size}`);
+  const [named] = candidates;
+  if (named === undefined) throw new Error(to === except ? `the data is on ${to} already` : `there is no board ${to}`);
+  throw new Error(isConditionTrue(named, 'Ready') ? `${to} has no room of ${size}` : `${to} is silent`);
+}
+
+async function beginWithCopy(
+  client: ApiClient,
+  claim: PersistentVolumeClaim,
+  { to, silentBoard }: { readonly to: string | undefined; readonly silentBoard: string | undefined },
 ): Promise<string> {
-  const volumes = (await client.list(persistentVolumes)).items;
-  const node = roomiest(candidates, volumes, parseUnits(requestedSize(claim)));
-  if (node === undefined) throw new Error('no board is up that has room for the copy');
-  await makeVolumeAhead(client, claim, node, { [COPY_FROM]: claim.metadata?.name ?? '' });
-  return node.metadata?.name ?? '';
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const node = await chooseBoard(client, claim, { to });
+  const copy = (await listClaimCopies(client, namespace, name)).at(-1);
+  if (copy === undefined)
+    throw new Error(`there is no copy of claim ${name} on the boards that are up: nothing was changed`);
+  await takeVolume(
+    client,
+    await makeVolumeAhead(client, claim, { node, annotations: { [COPY_FROM]: copy.name } }),
+    silentBoard,
+  );
+  return `with its last copy, on ${node.metadata?.name}: ${copy.name} of ${copy.time}`;
 }
 
-async function usersOn(client: ApiClient, { metadata }: PersistentVolumeClaim, home: string): Promise<readonly Pod[]> {
-  const { namespace = '', name = '' } = metadata ?? {};
-  const { items } = await client.list(pods, { namespace, fieldSelector: `spec.nodeName=${home}` });
-  return items.filter((pod) => [...claimNamesOf(pod).values()].includes(name));
+async function beginEmpty(client: ApiClient, claim: PersistentVolumeClaim, silentBoard?: string): Promise<string> {
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { labels, annotations: all } = ownMarks(claim);
+  const { [COPY_FROM]: _, ...annotations } = all;
+  const { volumeName: __, ...spec } = claim.spec ?? {};
+  await deleteClaim(client, claim, silentBoard);
+  const metadata = { namespace, name, labels, annotations };
+  // A StatefulSet may have been faster.
+  await client
+    .create(persistentVolumeClaims, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec })
+    .catch(ignoring('AlreadyExists'));
+  return 'anew';
 }
 
-async function untilGone(client: ApiClient, { metadata }: PersistentVolumeClaim): Promise<void> {
-  const { namespace = '', name = '', uid = '' } = metadata ?? {};
-  for (let look = 0; look < GONE_LOOKS; look += 1) {
-    const found = await client.get(persistentVolumeClaims, namespace, name).catch((error: unknown) => {
-      if (isReason(error, 'NotFound')) return undefined;
-      throw error;
-    });
-    if (found === undefined || found.metadata?.uid !== uid) return;
-    await new Promise((resolve) => setTimeout(resolve, 500));
-  }
-  throw new Error(`claim ${name} is still used: see kubectl describe pvc ${name} --namespace ${namespace}`);
+/** A board cannot put away a folder of a disk that it does not have, and would hold the volume for ever. */
+async function letGo(client: ApiClient, { metadata }: PersistentVolume): Promise<void> {
+  const body = { metadata: { '$deleteFromPrimitiveList/finalizers': [FOLDER_FINALIZER] } };
+  await client
+    .patch(persistentVolumes, { namespace: '', name: metadata?.name ?? '' }, { type: 'strategic', body })
+    .catch(ignoring('NotFound'));
 }

@@ -47,13 +47,13 @@ async function answered<T>(ask: () => Promise<T>, clock: Clock): Promise<T> {
 export async function drainBoard(
   client: ApiClient,
   board: string,
-  { timeoutMs, clock }: { readonly timeoutMs: number; readonly clock: Clock },
+  { timeoutMs, clock, only = () => true }: { timeoutMs: number; clock: Clock; only?: (pod: Pod) => boolean },
 ): Promise<void> {
   const endMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     const fieldSelector = `spec.nodeName=${board}`;
     const { items } = await answered(async () => client.list(pods, { fieldSelector }), clock);
-    const left = items.filter(moves);
+    const left = items.filter(moves).filter(only);
     if (left.length === 0) return;
     const refusals = await Promise.all(left.map(async (pod) => answered(async () => evict(client, pod), clock)));
     if (clock.monotonicMs() >= endMs) {

@@ -1,6 +1,8 @@
 import { conditionOf } from '../../api/condition.ts';
 import type { Node, NodeCondition } from '../../api/objects.ts';
 import { type Advice, adviceOf } from '../../health/health-rules.ts';
+import { ago } from './ago.ts';
+import { copyProblems } from './copy-problems.ts';
 import { type Metrics, valueOf } from './metric-text.ts';
 import { podProblems } from './pod-problems.ts';
 import type { Shelf } from './shelf.ts';
@@ -58,6 +60,7 @@ export function shelfStatus(shelf: Shelf): ShelfStatus {
       ...storeProblems(boards),
       ...versionProblems(boards),
       ...kubeconfigProblems(shelf),
+      ...copyProblems(shelf),
       ...podProblems(shelf.pods),
     ],
   };
@@ -152,11 +155,4 @@ function kubeconfigProblems({ kubeconfigEndsMs, nowMs }: Shelf): readonly Proble
   if (kubeconfigEndsMs === undefined || kubeconfigEndsMs - nowMs > 30 * DAY_MS) return [];
   const days = Math.max(0, Math.floor((kubeconfigEndsMs - nowMs) / DAY_MS));
   return [{ about: 'kubeconfig', text: `it ends in ${days} days`, next: 'on a control board: bramble kubeconfig' }];
-}
-
-/** `3 min`, `5 h`, `2 days` */
-function ago(thenMs: number, nowMs: number): string {
-  const minutes = Math.max(0, Math.round((nowMs - thenMs) / 60_000));
-  if (minutes < 120) return `${minutes} min`;
-  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} days`;
 }

@@ -75,7 +75,6 @@ void t.test(
       'all: get,list,watch networkpolicies.networking.k8s.io,servicecidrs.networking.k8s.io',
       'all: list,watch pods',
       'kube-system: create,delete,get,patch,update endpointslices.discovery.k8s.io',
-      'kube-system: get secrets [bramble-copies]',
       'kube-system: get,list,watch configmaps [bramble-network]',
     ]);
     t.end();

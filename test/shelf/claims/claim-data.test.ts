@@ -1,7 +1,9 @@
 import t, { type Test } from 'tap';
 import type { Node } from '../../../src/api/objects.ts';
+import { StatusError } from '../../../src/api/status.ts';
 import { freeClaim } from '../../../src/shelf/claims/free-claim.ts';
-import { listDeleted, restoreClaim } from '../../../src/shelf/claims/deleted-claims.ts';
+import { listDeleted } from '../../../src/shelf/claims/deleted-claims.ts';
+import { restoreClaim } from '../../../src/shelf/claims/restore-claim.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../../src/client/resources.ts';
 import { createLocalProvisioner } from '../../../src/controller/volumes/local-provisioner.ts';
 import { createClaimProtection } from '../../../src/controller/volumes/volume-protection.ts';
@@ -16,7 +18,11 @@ function node(name: string, status: 'True' | 'Unknown', annotations: Readonly<Re
   return {
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, annotations: { 'bramble/volume-disk': disk, ...annotations } },
+    metadata: {
+      name,
+      labels: { 'node-role.kubernetes.io/control-plane': '' },
+      annotations: { 'bramble/volume-disk': disk, ...annotations },
+    },
     status: { conditions: [{ type: 'Ready', status }] },
   };
 }
@@ -30,11 +36,12 @@ async function bound(t: Test, cluster: FakeCluster): Promise<unknown> {
   return client.get(persistentVolumes, '', claim.spec?.volumeName ?? '');
 }
 
-void t.test('restoreClaim() gives a claim the folder that was put away', async (t) => {
+void t.test('restoreClaim() gives a claim the folder that an older release has put away', async (t) => {
   const cluster = startCluster(t, [createVolumeBinder, createLocalProvisioner]);
   const { client } = cluster;
   const folder = 'home_photos@2026-12-18T06:00:00.000Z';
   const deleted = JSON.stringify([{ folder, storage: '5Gi' }]);
+  client.onRequest = async () => Promise.reject(new StatusError('NotFound', 'the board knows no calls'));
   client.seed(nodes, node('w1', 'True', { 'bramble/deleted-volumes': deleted }));
   client.seed(storageClasses, classOf({ name: 'local' }, 'local.bramble', 'WaitForFirstConsumer'));
   await cluster.settle();
@@ -61,7 +68,7 @@ void t.test('restoreClaim() undoes the delete of a claim whose class retains vol
   );
   await cluster.settle();
   t.equal((await client.get(persistentVolumes, '', 'v')).status?.phase, 'Released');
-  t.match((await listDeleted(client)).join('\n'), /home,photos,5Gi/);
+  t.match(await listDeleted(client), [{ ...HOME, size: '5Gi' }]);
   t.match(await restoreClaim(client, 'photos', HOME), /claim photos has its volume v again/);
   t.match(await bound(t, cluster), { metadata: { name: 'v' }, status: { phase: 'Bound' } });
 });
@@ -80,6 +87,10 @@ void t.test('freeClaim() brings the last copy to a board that is up, whoever mak
     persistentVolumes,
     volumeOf({ name: 'v' }, { nodeAffinity, claimRef, storageClassName: 'local' }, 'Bound'),
   );
+  let copies: object[] = [];
+  client.onRequest = () => ({ value: copies });
+  await t.rejects(freeClaim(client, 'photos', { ...HOME, fromCopy: true }), /there is no copy .*nothing was changed/);
+  copies = [{ id: '3f2a91bc00', time: '2026-12-18T03:00:00Z', place: 'board w2' }];
   // A StatefulSet makes its claim in the moment in which the old one goes.
   client.onCall = async ({ verb, plural }) => {
     if (verb !== 'create' || plural !== 'persistentvolumeclaims') return;
@@ -88,5 +99,7 @@ void t.test('freeClaim() brings the last copy to a board that is up, whoever mak
   };
   t.match(await freeClaim(client, 'photos', { ...HOME, fromCopy: true }), /begins with its last copy, on w2/);
   const volume = await bound(t, cluster);
-  t.match(volume, { metadata: { labels: { 'bramble/node': 'w2' }, annotations: { 'bramble/copy-from': 'photos' } } });
+  t.match(volume, {
+    metadata: { labels: { 'bramble/node': 'w2' }, annotations: { 'bramble/copy-from': 'photos@3f2a91bc' } },
+  });
 });

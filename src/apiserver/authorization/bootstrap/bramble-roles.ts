@@ -82,8 +82,6 @@ export const BRAMBLE_NAMESPACED_ROLES: readonly Role[] = [
     ...lockRules('bramble-acme'),
   ]),
   role('kube-system', 'bramble:floating-address', lockRules('bramble-api-address')),
-  // Each board copies the volumes that it has.
-  role('kube-system', 'bramble:copies', [allow('get', 'core', 'secrets', ['bramble-copies'])]),
   role('kube-public', 'bramble:cluster-info', [allow('get', 'core', 'configmaps', ['cluster-info'])]),
 ];
 
@@ -93,10 +91,9 @@ export const BRAMBLE_NAMESPACED_BINDINGS: readonly RoleBinding[] = [
   binding('kube-system', 'bramble:control-keys', CONTROL_TOKENS),
   binding('kube-system', 'bramble:ingress', CONTROL_BOARDS),
   binding('kube-system', 'bramble:floating-address', CONTROL_BOARDS),
-  binding('kube-system', 'bramble:copies', [group('system:nodes')]),
   // cluster-info is what a board reads before it trusts anything: its token's hash proves it (kubeadm does the same).
   binding('kube-public', 'bramble:cluster-info', [user('system:anonymous'), group('system:bootstrappers')]),
 ];
 
 /** Roles and bindings of kube-system that earlier versions made, and that gave more than who had them needed. */
-export const RETIRED: readonly string[] = ['bramble:leader-election'];
+export const RETIRED: readonly string[] = ['bramble:leader-election', 'bramble:copies'];

@@ -1,0 +1,54 @@
+import type { PersistentVolume, PersistentVolumeClaim } from './objects.ts';
+import { annotationOf, sizeOf } from './persistent-volume.ts';
+import { COPY_ASKED } from './volume-copies.ts';
+
+/** Annotation of a volume: the labels and annotations of its claim as JSON, so that a deleted claim comes back as it was. */
+export const VOLUME_CLAIM = 'bramble/claim';
+
+/** Binders and provisioners write these on a claim; a new claim gets its own. */
+const NOT_THE_OWNERS = /^(pv|volume(\.beta)?)\.kubernetes\.io\//;
+/** All annotations of an object together may have 256 KiB, and a character takes up to three bytes. */
+const LENGTH_MAX = 64 * 1024;
+const VALUE_LENGTH_MAX = 1024;
+
+interface Marks {
+  readonly labels?: Record<string, string>;
+  readonly annotations?: Record<string, string>;
+}
+
+/** The labels and annotations that the claim's owner gave it. */
+export function ownMarks({ metadata }: PersistentVolumeClaim): Required<Marks> {
+  const kept = Object.entries(metadata?.annotations ?? {}).filter(
+    ([key]) => key !== COPY_ASKED && !NOT_THE_OWNERS.test(key),
+  );
+  return { labels: { ...metadata?.labels }, annotations: Object.fromEntries(kept) };
+}
+
+/** The value of VOLUME_CLAIM for the claim. Long annotations are left out where all would not fit. */
+export function rememberClaim(claim: PersistentVolumeClaim): string {
+  const { labels, annotations } = ownMarks(claim);
+  const short = Object.entries(annotations).filter(([, value]) => value.length <= VALUE_LENGTH_MAX);
+  const choices = [{ labels, annotations }, { labels, annotations: Object.fromEntries(short) }, { labels }];
+  return choices.map((marks) => JSON.stringify(marks)).find(({ length }) => length <= LENGTH_MAX) ?? '{}';
+}
+
+/** The claim that the volume has or had, ready to be created again; undefined for a volume that never had one. */
+export function claimOfVolume(volume: PersistentVolume): PersistentVolumeClaim | undefined {
+  const { claimRef, accessModes = [], storageClassName = '', volumeMode = 'Filesystem' } = volume.spec ?? {};
+  if (claimRef === undefined) return undefined;
+  const { labels = {}, annotations = {} } = parseMarks(annotationOf(volume, VOLUME_CLAIM));
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: claimRef.namespace ?? '', name: claimRef.name ?? '', labels, annotations },
+    spec: { accessModes, storageClassName, volumeMode, resources: { requests: { storage: sizeOf(volume) } } },
+  };
+}
+
+function parseMarks(text: string | undefined): Marks {
+  try {
+    return (JSON.parse(text ?? '{}') as Marks | null) ?? {};
+  } catch {
+    return {};
+  }
+}
