@@ -1,6 +1,9 @@
 import { flushCompileCache } from 'node:module';
+import { systemClock } from '../process/clock.ts';
 import { createLog, type Log } from '../process/log.ts';
+import { scaleHeap } from './memory-limits.ts';
 import { type HeapBounds, trimMemory } from './memory-trim.ts';
+import { feedWatchdog } from './watchdog.ts';
 
 /** When a part's code has been loaded and used; later also the code that waits for its need, as for a certificate. */
 const LOADED_MS = [20_000, 120_000] as const;
@@ -15,10 +18,12 @@ const HEAP_BOUNDS: Readonly<Partial<Record<string, HeapBounds>>> = {
  * line and makes the exit code 1: systemd starts it again.
  */
 export async function runPart(name: string, run: (log: Log, signal: AbortSignal) => Promise<void>): Promise<void> {
+  await scaleHeap();
   const log = createLog(name);
   trimMemory(log, HEAP_BOUNDS[name]);
   const stop = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());
+  void feedWatchdog(systemClock, log, stop.signal);
   // Compiled code is kept on disk at a clean exit only, which a pulled plug is not. The next start takes half the time and
   // some 20 MB less with it.
   for (const ms of LOADED_MS) setTimeout(() => flushCompileCache(), ms).unref();

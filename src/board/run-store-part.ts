@@ -5,6 +5,7 @@ import { readStoreMember } from '../bootstrap/join-store.ts';
 import { runTogether } from '../process/run-together.ts';
 import { runStore, type StoreOptions } from '../store/run-store.ts';
 import { type Board, STORE_STATUS_URL } from './board.ts';
+import { boardMemoryBytes, storeQuotaBytes } from './memory-limits.ts';
 import { addressWatch } from './watch-address.ts';
 
 /** The store's member of this control board, as `bramble join` has prepared it. */
@@ -30,6 +31,7 @@ export async function runStorePart(board: Board, signal: AbortSignal): Promise<v
     clientTls: { caFile, certFile: server.cert, keyFile: server.key },
     peerTls: { caFile, certFile: peer.cert, keyFile: peer.key },
     ...STORE_ACCESS,
+    softQuotaBytes: storeQuotaBytes(await boardMemoryBytes()),
     log,
   };
   await runTogether([{ run: async (stop) => runStore(options, stop) }, ...addressWatch(board)], signal);

@@ -45,6 +45,8 @@ export interface MemberOptions {
   readonly environment: Environment;
   readonly sizes: MemberSizes;
   readonly quotaBytes: number;
+  /** See StoreOptions. */
+  readonly softQuotaBytes?: number;
   /** Largest change. */
   readonly requestBytesMax: number;
   readonly log: Log;
@@ -323,6 +325,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
       loop: this.#loop,
       hasLeader: () => this.#softState.lead !== 0,
       quotaBytes: this.#options.quotaBytes,
+      softQuotaBytes: this.#options.softQuotaBytes ?? Infinity,
       requestBytesMax: this.#options.requestBytesMax,
     });
   }

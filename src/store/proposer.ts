@@ -4,6 +4,7 @@ import { command } from './command.ts';
 import type { Change } from './command.ts';
 import { EtcdError } from './etcd-api/etcd-error.ts';
 import { ALARM_ACTION, ALARM_TYPE } from './etcd-api/maintenance.ts';
+import { isGrowth } from './growth.ts';
 import { randomId } from './member-info.ts';
 import { Proposals } from './proposals.ts';
 import type { RaftLoop } from './raft-loop.ts';
@@ -18,6 +19,7 @@ export interface ProposerOptions {
   readonly loop: RaftLoop;
   readonly hasLeader: () => boolean;
   readonly quotaBytes: number;
+  readonly softQuotaBytes?: number;
   /** Largest change. */
   readonly requestBytesMax: number;
 }
@@ -125,8 +127,9 @@ export class Proposer {
   }
 
   #checkQuota(change: Change): void {
-    const { state, memberId, quotaBytes } = this.#options;
+    const { state, memberId, quotaBytes, softQuotaBytes = Infinity } = this.#options;
     const bytes = changeBytes(change);
+    if (state.store.bytes + bytes > softQuotaBytes && isGrowth(state.store, change)) throw new EtcdError('NoSpace');
     if (bytes === 0 || state.store.bytes + bytes <= quotaBytes) return;
     const alarm = { action: ALARM_ACTION.activate, memberId: BigInt(memberId), alarm: ALARM_TYPE.noSpace };
     if (!state.isOutOfSpace) this.propose({ alarm }).catch(() => undefined); // the next write tries again

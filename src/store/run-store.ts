@@ -42,6 +42,8 @@ export interface StoreOptions extends FirstStartOptions {
   readonly allowPeer?: (commonName: string) => boolean;
   /** When absent 2 GiB, as etcd's --quota-backend-bytes, or as much as the heap can bear, whichever is less. */
   readonly quotaBytes?: number;
+  /** Beyond it new keys and longer values are refused, without an alarm: all else goes on. Absent: no such limit. */
+  readonly softQuotaBytes?: number;
   /** 5000 when absent: what Kubernetes asks of etcd's --watch-progress-notify-interval. */
   readonly watchProgressNotifyMs?: number;
   readonly log: Log;
@@ -84,6 +86,7 @@ export async function runStore(options: StoreOptions, signal: AbortSignal): Prom
       environment: systemEnvironment,
       sizes: BOARD_SIZES,
       quotaBytes,
+      softQuotaBytes: options.softQuotaBytes ?? Infinity,
       requestBytesMax: REQUEST_BYTES_MAX,
       log,
     },

@@ -6,7 +6,8 @@ import type { RaftLoop } from '../../src/store/raft-loop.ts';
 import { StateMachine } from '../../src/store/state-machine.ts';
 
 /** A proposer of a member that leads term 5, and what it handed to Raft. */
-function setup() {
+function setup(softQuotaBytes = Infinity) {
+  const state = new StateMachine();
   const taken: string[] = [];
   const raft = {
     isConfChangePending: false,
@@ -26,13 +27,14 @@ function setup() {
   const proposer = new Proposer({
     environment: systemEnvironment,
     memberId: 1,
-    state: new StateMachine(),
+    state,
+    softQuotaBytes,
     loop: loop as unknown as RaftLoop,
     hasLeader: () => true,
     quotaBytes: 1 << 20,
     requestBytesMax: 1 << 20,
   });
-  return { taken, raft, loop, proposer };
+  return { taken, raft, loop, proposer, state };
 }
 
 const CHANGE = { transition: 'auto', steps: [], context: Buffer.alloc(0) } as const;
@@ -95,4 +97,28 @@ void t.test('Proposer proposes a change of the configuration once, and never thr
   proposer.leaderChanged(performance.now() + 3000);
   t.ok(isEtcdReason(await changed, 'LeaderChanged'), 'and may be applied yet');
   t.same(taken, ['change']);
+});
+
+void t.test('a store above its soft quota refuses growth alone, and raises no alarm', async (t) => {
+  const { taken, proposer, state } = setup(1000);
+  const put = (key: string, length: number) => ({
+    put: {
+      key: Buffer.from(key),
+      value: Buffer.alloc(length),
+      lease: 0n,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
+    },
+  });
+  state.apply(put('there', 50_000));
+  t.ok(isEtcdReason(await reasonOf(proposer.propose(put('new', 1))), 'NoSpace'));
+  t.ok(isEtcdReason(await reasonOf(proposer.propose(put('there', 60_000))), 'NoSpace'));
+  t.same(taken, [], 'neither they nor an alarm are proposed');
+  const deleteRange = { key: Buffer.from('there'), rangeEnd: Buffer.alloc(0), prevKv: false };
+  const changes = [put('there', 50_100), put('/registry/leases/a/b', 500), put('compact_rev_key', 5), { deleteRange }];
+  const asked = changes.map(async (change) => reasonOf(proposer.propose(change)));
+  t.equal(taken.length, changes.length);
+  proposer.fail(new EtcdError('Stopped'));
+  await Promise.all(asked);
 });

@@ -22,6 +22,11 @@ function ofEtcd(error: EtcdError, during: 'read' | 'write'): StatusError {
       return tooLargeResourceVersion(error.message);
     case 'RequestTooLarge':
       return new StatusError('RequestEntityTooLarge', error.message, { cause: error });
+    case 'NoSpace':
+      // As for a ResourceQuota that is used up: the server works, and the client's owner must act.
+      return new StatusError('Forbidden', `the store is full, delete objects to make room: ${error.message}`, {
+        cause: error,
+      });
     case 'NoLeader':
     case 'LeaderChanged':
     case 'Unhealthy':
