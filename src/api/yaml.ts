@@ -3,6 +3,7 @@ import {
   constructFromEvents,
   defineScalarTag,
   dump,
+  DUMP_SCHEMA,
   type Event,
   EVENT_ID,
   floatCoreTag,
@@ -15,6 +16,8 @@ import {
   seqTag,
   strTag,
 } from 'js-yaml';
+// oxlint-disable-next-line import/no-unassigned-import -- lets JSON.stringify() write the bigints that are read here
+import './exact-json.ts';
 import { errorText } from './error-text.ts';
 import { OBJECT_LIMITS } from './json-limits.ts';
 import { checkAliases, YAML_NODES_MAX, type YamlEvent } from './yaml-limits.ts';
@@ -25,7 +28,7 @@ import { checkAliases, YAML_NODES_MAX, type YamlEvent } from './yaml-limits.ts';
  */
 
 /** Integers in the forms that Go's YAML takes. `defaultMode: 0644` is 420. */
-const intTag = defineScalarTag<number>('tag:yaml.org,2002:int', {
+const intTag = defineScalarTag<number | bigint>('tag:yaml.org,2002:int', {
   implicit: true,
   resolve: (source) => {
     if (!/^[-+]?(?:0b[01_]+|0x[\da-fA-F_]+|0o?[0-7_]+|0|[1-9][\d_]*)$/.test(source)) return NOT_RESOLVED;
@@ -33,13 +36,20 @@ const intTag = defineScalarTag<number>('tag:yaml.org,2002:int', {
       .replaceAll('_', '')
       .replace(/^[-+]/, '')
       .replace(/^0(?=[0-7])/, '0o');
-    return source.startsWith('-') ? -Number(digits) : Number(digits);
+    const rough = Number(digits);
+    const size = Number.isSafeInteger(rough) || !Number.isFinite(rough) ? rough : BigInt(digits);
+    return source.startsWith('-') ? -size : size;
   },
-  identify: (value: unknown) => Number.isInteger(value),
+  identify: (value: unknown) => Number.isInteger(value) || typeof value === 'bigint',
   represent: String,
 });
 
 const SCHEMA = new Schema([strTag, seqTag, mapTag, nullCoreTag, boolYaml11Tag, intTag, floatCoreTag, mergeTag]);
+
+/** js-yaml writes only integers that are doubles. */
+const WRITTEN = new Schema(
+  DUMP_SCHEMA.tags.map((tag) => (tag.tagName === intTag.tagName ? { ...tag, identify: intTag.identify } : tag)),
+);
 
 /** Deeper collections are written in brackets: indentation would multiply the length of a deep document. */
 const BLOCK_DEPTH_MAX = 64;
@@ -80,7 +90,7 @@ export function parseYamlTexts(text: string): unknown {
 
 /** A document that any YAML reader gives back as it was. */
 export function formatYaml(value: unknown): string {
-  return dump(value, { noRefs: true, lineWidth: -1, quoteStyle: 'double', flowLevel: BLOCK_DEPTH_MAX });
+  return dump(value, { schema: WRITTEN, noRefs: true, lineWidth: -1, quoteStyle: 'double', flowLevel: BLOCK_DEPTH_MAX });
 }
 
 /** The same value with its keys in order, as Go's YAML has them. */

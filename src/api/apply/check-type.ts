@@ -2,6 +2,7 @@ import { isFields } from '../patch/safe-keys.ts';
 import { itemElement, ItemError } from './list-items.ts';
 import { typeFor, type ListType, type MapType, type MergeType, type ScalarType } from './merge-type.ts';
 import { elementText } from './path-text.ts';
+import { isNumber } from '../exact-json.ts';
 
 /** Problems are listed up to here. */
 const PROBLEMS_MAX = 20;
@@ -38,7 +39,7 @@ class TypeCheck {
 
   #scalar(value: unknown, { scalar }: ScalarType, path: string): void {
     const is = typeof value;
-    if (scalar === 'numeric' && is !== 'number')
+    if (scalar === 'numeric' && !isNumber(value))
       this.#add(path, `expected numeric (int or float), got ${goTypeName(value)}`);
     if (scalar === 'string' && is !== 'string')
       this.#add(path, `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`);

@@ -1,5 +1,6 @@
 import { isFields } from '../patch/safe-keys.ts';
 import { NO_FIELDS, type FieldSet } from './field-set.ts';
+import { parseJson } from '../exact-json.ts';
 
 /** The set with its fields in upstream's order, so that equal sets are equal texts. */
 export function inOrder(set: FieldSet): FieldSet {
@@ -16,7 +17,7 @@ const KINDS_IN_ORDER = '.fkvi';
 function compareElements(a: string, b: string): number {
   const kinds = KINDS_IN_ORDER.indexOf(a.charAt(0)) - KINDS_IN_ORDER.indexOf(b.charAt(0));
   if (kinds !== 0 || a.startsWith('f')) return kinds || compareText(a, b);
-  const [left, right] = [JSON.parse(a.slice(2)) as unknown, JSON.parse(b.slice(2)) as unknown];
+  const [left, right] = [parseJson(a.slice(2)), parseJson(b.slice(2))];
   if (!isFields(left) || !isFields(right)) return compareValues(left, right);
   const [mine, others] = [Object.entries(left), Object.entries(right)];
   for (const [i, [name, value]] of mine.entries()) {

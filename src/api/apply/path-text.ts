@@ -1,4 +1,5 @@
 import type { FieldPath } from './field-set.ts';
+import { parseJson } from '../exact-json.ts';
 
 /** A path for people, as upstream prints it: `.spec.containers[name="web"].image`. */
 export function pathText(path: FieldPath): string {
@@ -12,11 +13,11 @@ export function elementText(element: string): string {
     case 'f:':
       return `.${content}`;
     case 'k:': {
-      const keys = Object.entries(JSON.parse(content) as Record<string, unknown>);
+      const keys = Object.entries(parseJson(content) as Record<string, unknown>);
       return `[${keys.map(([key, value]) => `${key}=${valueText(value)}`).join(',')}]`;
     }
     case 'v:':
-      return `[=${valueText(JSON.parse(content))}]`;
+      return `[=${valueText(parseJson(content))}]`;
     default:
       return `[${content}]`;
   }

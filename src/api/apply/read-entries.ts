@@ -3,6 +3,7 @@ import { inOrder } from './field-order.ts';
 import { NO_FIELDS, type FieldSet } from './field-set.ts';
 import { goJson, keyElement } from './list-items.ts';
 import { entryId, type ManagedEntry } from './managed-fields.ts';
+import { parseJson } from '../exact-json.ts';
 
 /**
  * The entries of `metadata.managedFields` as a client sent them; null where one of them cannot be read.
@@ -63,11 +64,11 @@ function nameFrom(element: string): string | null {
       case 'f':
         return element;
       case 'v':
-        return `v:${goJson(JSON.parse(content))}`;
+        return `v:${goJson(parseJson(content))}`;
       case 'i':
         return /^-?\d+$/.test(content) ? element : null;
       case 'k': {
-        const keys: unknown = JSON.parse(content);
+        const keys: unknown = parseJson(content);
         return isFields(keys) ? keyElement(Object.entries(keys)) : null;
       }
       default:

@@ -64,7 +64,7 @@ export function schemaType(schema: Schema, name: string, isResource = false): Sc
     case 'boolean':
       return { type: BOOL, sizeMax: 0, bytesMin: 4, toValue: checked('bool', 'boolean') };
     case 'number':
-      return { type: DOUBLE, sizeMax: 0, bytesMin: 1, toValue: checked('float', 'number') };
+      return { type: DOUBLE, sizeMax: 0, bytesMin: 1, toValue: toDouble };
     case 'integer':
       return { type: INT, sizeMax: 0, bytesMin: 1, toValue: toInt };
     default:
@@ -81,8 +81,14 @@ function checked(word: string, type: 'boolean' | 'number' | 'string'): (json: un
         : new Failure(`invalid data, expected ${word}, got ${typeof json}`);
 }
 
+const checkedDouble = checked('float', 'number');
+
+function toDouble(json: unknown): Value {
+  return checkedDouble(typeof json === 'bigint' ? Number(json) : json);
+}
+
 function toInt(json: unknown): Value {
-  if (typeof json === 'number' && Number.isInteger(json)) return BigInt(json);
+  if (typeof json === 'bigint' || (typeof json === 'number' && Number.isInteger(json))) return BigInt(json);
   return json === null ? null : new Failure(`invalid data, expected int, got ${typeof json}`);
 }
 
@@ -223,7 +229,7 @@ function isRecord(json: unknown): json is Record<string, unknown> {
 /** JSON of which no schema is known. Whole numbers are ints. */
 export function fromJson(json: unknown): Value {
   if (typeof json === 'number') return Number.isInteger(json) ? BigInt(json) : json;
-  if (typeof json === 'string' || typeof json === 'boolean') return json;
+  if (typeof json === 'string' || typeof json === 'boolean' || typeof json === 'bigint') return json;
   if (Array.isArray(json)) return new CelList(json, fromJson);
   if (json instanceof CelObject) return json;
   return isRecord(json) ? new RecordMap(json, (_key, value) => fromJson(value)) : null;

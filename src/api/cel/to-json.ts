@@ -3,10 +3,10 @@ import { CelList, CelMap, Duration, Optional, RecordMap, Timestamp, Uint, type V
 
 /** A value as JSON has it. Undefined for what has no form there, as a type or a URL. */
 export function toJson(value: Value): unknown {
-  if (typeof value === 'bigint') return Number(value);
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (typeof value !== 'object' || value === null) return value;
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
-  if (value instanceof Uint) return Number(value.value);
+  if (value instanceof Uint) return toJson(value.value);
   if (value instanceof Timestamp) return formatTimestamp(value);
   if (value instanceof Duration) return formatDuration(value);
   if (value instanceof CelList) return [...value].map(toJson);

@@ -3,6 +3,7 @@ import { ageOf } from '../kinds/columns/human-duration.ts';
 import type { Column } from '../kinds/kind.ts';
 import type { PrinterColumn } from './definition.ts';
 import { parseJsonPath } from './json-path.ts';
+import { isNumber } from '../exact-json.ts';
 
 const AGE: PrinterColumn = {
   name: 'Age',
@@ -28,13 +29,14 @@ function columnOf({ name, type, jsonPath, format, description, priority = 0 }: P
   };
 }
 
-function cellOf(type: string, value: unknown, nowMs: number): string | number | boolean | null {
+function cellOf(type: string, value: unknown, nowMs: number): ReturnType<Column['cell']> {
   if (value === undefined || value === null) return null;
   switch (type) {
     case 'integer':
+      if (typeof value === 'bigint') return value;
       return typeof value === 'number' ? Math.trunc(value) : null;
     case 'number':
-      return typeof value === 'number' ? value : null;
+      return isNumber(value) ? Number(value) : null;
     case 'boolean':
       return typeof value === 'boolean' ? value : null;
     case 'date':

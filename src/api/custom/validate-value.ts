@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type FieldError, invalid, notSupported, required, tooLong, tooMany } from '../field-error.ts';
+import { type FieldError, invalid, notSupported, required, tooLong, tooMany, uncounted } from '../field-error.ts';
 import { compileRegex, PatternError } from '../regex.ts';
 import { type Before, fieldBefore, itemsBefore } from './before.ts';
 import { countCharacters, hasFormat, isKnownFormat } from './formats.ts';
 import { isFields, type Fields, type JsonSchema } from './json-schema.ts';
+import { isNumber } from '../exact-json.ts';
 
 /** What is wrong with a value, and how many checks it got through: by that the nearest branch of an `anyOf` is found. */
 interface Result {
@@ -17,7 +18,7 @@ interface Result {
  * @param before the old value on an update: errors of what has stayed as it was do not count (KEP-4008)
  */
 export function validateValue(value: unknown, schema: JsonSchema, path = '', before?: Before): FieldError[] {
-  return new Validator(path).value(value, schema, '', before).errors.map((error) => ({
+  return uncounted(() => new Validator(path).value(value, schema, '', before)).errors.map((error) => ({
     ...error,
     field: placeOf(path, error.field),
   }));
@@ -29,8 +30,16 @@ function placeOf(path: string, field: string): string {
   return path === '' ? field : `${path}.${field}`;
 }
 
+/** Enough to tell what is wrong; the other items and fields of the value are not looked at. */
+const ERRORS_MAX = 100;
+
+function isFull({ errors }: Result): boolean {
+  return errors.length >= ERRORS_MAX;
+}
+
 function merge(into: Result, other: Result): void {
   for (const error of other.errors) {
+    if (isFull(into)) break;
     const isKnown = into.errors.some(({ field, message }) => field === error.field && message === error.message);
     if (!isKnown) into.errors.push(error);
   }
@@ -73,7 +82,7 @@ class Validator {
     if (typeof value === 'string') {
       check(text(value, schema, path));
       if (isFormatted(schema)) check(format(value, schema, path));
-    } else if (typeof value === 'number') check(number(value, schema, path));
+    } else if (isNumber(value)) check(number(value, schema, path));
     else if (Array.isArray(value)) check(this.#items(value, schema, path, before));
     check(allowed(value, schema, path));
     if (isFields(value)) check(this.#fields(value, schema, path, before));
@@ -85,7 +94,7 @@ class Validator {
     const { items, minItems, maxItems, uniqueItems } = schema;
     const old = itemsBefore(schema, before);
     if (items !== undefined)
-      for (const [i, item] of values.entries()) merge(result, this.value(item, items, `${path}[${i}]`, old(item)));
+      for (const [i, item] of values.entries()) if (!isFull(result)) merge(result, this.value(item, items, `${path}[${i}]`, old(item)));
     const size = values.length;
     const errors: FieldError[] = [];
     if (minItems !== undefined && size < minItems)
@@ -106,6 +115,7 @@ class Validator {
       merge(result, failed(invalid(path, size, `${path} in body should have at least ${minProperties} properties`)));
     if (maxProperties !== undefined && size > maxProperties) merge(result, failed(tooMany(path, size, maxProperties)));
     for (const [field, inner] of Object.entries(value)) {
+      if (isFull(result)) break;
       const own = Object.hasOwn(properties, field) ? properties[field] : additionalProperties;
       if (own === false)
         merge(result, failed(invalid(path, field, `${path}.${field} in body is a forbidden property`)));
@@ -195,6 +205,7 @@ function typeOf(value: unknown, schema: JsonSchema, path: string): Result {
 
 function jsonType(value: unknown): string {
   if (Array.isArray(value)) return 'array';
+  if (typeof value === 'bigint') return BigInt.asIntN(64, value) === value ? 'integer' : 'number';
   if (typeof value === 'number') return Number.isInteger(value) ? 'integer' : 'number';
   return typeof value;
 }
@@ -221,21 +232,26 @@ function format(value: string, { format: name = '', type }: JsonSchema, path: st
 const INT32_MAX = 2 ** 31;
 const FLOAT_MAX = 3.402_823_466_385_288_6e38;
 
-function number(value: number, schema: JsonSchema, path: string): Result {
+function number(value: number | bigint, schema: JsonSchema, path: string): Result {
   const { maximum, exclusiveMaximum = false, minimum, exclusiveMinimum = false, multipleOf } = schema;
   const errors: FieldError[] = [];
   const wrong = (why: string): number => errors.push(invalid(path, value, `${path} in body should be ${why}`));
-  if (isOutside(value, schema))
+  if (isOutside(Number(value), schema))
     errors.push(
       invalid('', '', `Checked value must be of type ${schema.type} with format ${schema.format} in ${path}`),
     );
-  if (multipleOf !== undefined && !Number.isInteger(Number((value / multipleOf).toPrecision(15))))
+  if (multipleOf !== undefined && !isMultiple(value, multipleOf))
     wrong(`a multiple of ${multipleOf}`);
   if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
     wrong(`less than ${exclusiveMaximum ? '' : 'or equal to '}${maximum}`);
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))
     wrong(`greater than ${exclusiveMinimum ? '' : 'or equal to '}${minimum}`);
   return { errors, matches: 1 };
+}
+
+function isMultiple(value: number | bigint, factor: number): boolean {
+  if (typeof value === 'bigint' && Number.isInteger(factor) && factor !== 0) return value % BigInt(factor) === 0n;
+  return Number.isInteger(Number((Number(value) / factor).toPrecision(15)));
 }
 
 /** Whether a number does not fit into what its format says. */

@@ -1,7 +1,8 @@
 import { canonicalQuantity } from '../quantity.ts';
 import { StatusError } from '../status.ts';
-import { NEVER_ABSENT } from './never-absent.ts';
 import type { FieldShape, ObjectShape, Shapes } from './shape.ts';
+import { isNumber } from '../exact-json.ts';
+import { SCHEMA } from '../protobuf/decode-schemas.ts';
 
 /** A value that is not of its field's type, in the words of Go's decoder. */
 export class TypeMismatch extends Error {
@@ -14,17 +15,23 @@ interface Place {
   readonly path: string;
 }
 
+/** Required lists that defaults, admission or validation read without asking whether they are there, by their type's name. */
+const NEVER_ABSENT_LISTS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['CustomResourceDefinitionSpec', ['versions']],
+  ['NonResourcePolicyRule', ['verbs', 'nonResourceURLs']],
+  ['PodFailurePolicyOnExitCodesRequirement', ['values']],
+]);
+
 /**
- * Brings a decoded value to its schema, in place: unknown fields, nulls and empty optional lists and maps go, quantities
- * become canonical. What is of another type than its schema says is an error, as it is to Go's decoder.
+ * Brings a decoded value to the form in which Go would write it back, in place. Unknown fields, nulls and optional zero
+ * values go, other fields get their zero value, quantities become canonical. A value of another type than its schema says
+ * is an error, as it is to Go's decoder.
  * @throws TypeMismatch
  */
 export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes, path = ''): void {
   if (!isRecord(value)) throw mismatch(value, { struct: '', path }, shape.name);
-  for (const name of NEVER_ABSENT.get(shape.name) ?? []) {
-    const field = shape.fields.get(name)?.shape; // two groups may have a type of one name
-    if (field !== undefined) value[name] ??= field.type === 'array' ? [] : zero(field);
-  }
+  for (const name of NEVER_ABSENT_LISTS.get(shape.name) ?? []) value[name] ??= [];
+  for (const name of shape.neverAbsent ?? []) value[name] ??= zero(shape.fields.get(name)?.shape);
   for (const name of Object.keys(value)) {
     const inner = value[name];
     const field = shape.fields.get(name);
@@ -32,14 +39,28 @@ export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes
       delete value[name];
       continue;
     }
-    if (field.shape.type === 'string' && typeof inner === 'string') continue; // most fields
-    value[name] = conform(inner, field.shape, shapes, {
-      struct: shape.name,
-      path: path === '' ? name : `${path}.${name}`,
-    });
-    // Else `kubectl diff` would show what upstream cannot keep.
-    if (field.isOmittedEmpty === true && isEmpty(value[name])) delete value[name];
+    if (field.shape.type === 'string' && typeof inner === 'string' && inner !== '') continue; // most fields
+    const place = { struct: shape.name, path: path === '' ? name : `${path}.${name}` };
+    const next = conform(inner, field.shape, shapes, place);
+    // Else a program in Go that reads an object and writes it back would change it.
+    if (field.isOmittedEmpty === true ? isEmpty(next) : field.isOmittedZero === true && !next) delete value[name];
+    else if (next !== inner) value[name] = next;
   }
+  if (shape.name === 'JSONSchemaProps') conformAlternatives(value, shapes, path);
+}
+
+/** The fields of a CRD's schema that hold a schema or something else (apiextensions/v1/marshal.go). */
+function conformAlternatives(schema: Record<string, unknown>, shapes: Shapes, path: string): void {
+  const place = (name: string): Place => ({ struct: 'JSONSchemaProps', path: `${path}.${name}` });
+  for (const name of ['additionalProperties', 'additionalItems']) {
+    const inner = schema[name];
+    if (isRecord(inner)) conformNested(inner, SCHEMA, shapes, place(name));
+    else if (inner !== undefined && typeof inner !== 'boolean') throw new TypeMismatch('boolean or JSON schema expected');
+  }
+  const { items } = schema;
+  if (isRecord(items)) conformNested(items, SCHEMA, shapes, place('items'));
+  else if (!Array.isArray(items) || items.length === 0) delete schema['items'];
+  else conformItems(items, { type: 'object', definition: SCHEMA }, shapes, place('items'));
 }
 
 function conform(value: unknown, shape: FieldShape, shapes: Shapes, place: Place): unknown {
@@ -52,13 +73,14 @@ function conform(value: unknown, shape: FieldShape, shapes: Shapes, place: Place
       return value;
     case 'int32':
     case 'int64':
+      if (typeof value === 'bigint') return longInteger(value, shape.type, place);
       if (typeof value !== 'number') throw mismatch(value, place, shape.type);
       if (!Number.isInteger(value) || (shape.type === 'int32' && value !== (value | 0)))
         throw mismatch(value, place, shape.type, `number ${value}`);
       return value;
     case 'number':
-      if (typeof value !== 'number') throw mismatch(value, place, 'float64');
-      return value;
+      if (!isNumber(value)) throw mismatch(value, place, 'float64');
+      return Number(value);
     case 'array':
       if (!Array.isArray(value)) throw mismatch(value, place, `[]${goType(shape.items)}`);
       return conformItems(value, shape.items, shapes, place);
@@ -76,6 +98,13 @@ function conform(value: unknown, shape: FieldShape, shapes: Shapes, place: Place
     default:
       return conformLeaf(value, shape, place);
   }
+}
+
+/** Built-in kinds keep their integers as doubles. One that a double would round is refused. */
+function longInteger(value: bigint, type: 'int32' | 'int64', place: Place): number {
+  if (type === 'int32') throw mismatch(value, place, type, `number ${value}`);
+  if (String(Number(value)) === String(value)) return Number(value);
+  throw new TypeMismatch(`${place.path}: ${value} is too large: must be at most ${Number.MAX_SAFE_INTEGER}`);
 }
 
 function conformNested(value: unknown, definition: string, shapes: Shapes, place: Place): unknown {
@@ -101,8 +130,8 @@ function conformLeaf(value: unknown, shape: FieldShape, place: Place): unknown {
     case 'quantity':
       return quantity(value);
     case 'int-or-string':
-      if (typeof value === 'string' || Number.isInteger(value)) return value;
-      throw mismatch(value, place, typeof value === 'number' ? 'int32' : 'string');
+      if (typeof value === 'string' || (typeof value === 'number' && value === (value | 0))) return value;
+      throw mismatch(value, place, isNumber(value) ? 'int32' : 'string');
     default:
       if (typeof value !== 'string') throw mismatch(value, place, 'string');
       return time(value, shape.type === 'micro-time');
@@ -119,12 +148,12 @@ function base64(text: string): string {
 }
 
 function quantity(value: unknown): string {
-  if (typeof value !== 'string' && typeof value !== 'number')
+  if (typeof value !== 'string' && !isNumber(value))
     throw new TypeMismatch(
       "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
     );
   try {
-    return canonicalQuantity(value);
+    return canonicalQuantity(String(value));
   } catch (error) {
     if (error instanceof StatusError) throw new TypeMismatch(error.message, { cause: error });
     throw error;
@@ -157,6 +186,7 @@ function mismatch(value: unknown, { struct, path }: Place, goName: string, said 
 /** What Go's decoder calls a value's type. */
 export function jsonWord(value: unknown): string {
   if (Array.isArray(value)) return 'array';
+  if (isNumber(value)) return 'number';
   return typeof value === 'boolean' ? 'bool' : typeof value;
 }
 
@@ -181,9 +211,9 @@ function goType(shape: FieldShape): string {
   }
 }
 
-/** What a null among items or map values becomes: Go leaves the zero value there. */
-function zero(shape: FieldShape): unknown {
-  switch (shape.type) {
+/** Go's zero value, which also takes the place of a null among items or map values. */
+function zero(shape: FieldShape | undefined): unknown {
+  switch (shape?.type) {
     case 'string':
     case 'bytes':
       return '';
@@ -195,6 +225,8 @@ function zero(shape: FieldShape): unknown {
       return 0;
     case 'quantity':
       return '0';
+    case 'array':
+      return [];
     case 'object':
     case 'map':
       return {};

@@ -18,7 +18,7 @@ let shapes: Shapes | undefined;
 
 /** The structure of the built-in kinds; read on first use, then kept. */
 export function builtInShapes(): Shapes {
-  shapes ??= new Shapes(loadDefinitions());
+  shapes ??= new Shapes(loadDefinitions(), builtInNumbers());
   return shapes;
 }
 

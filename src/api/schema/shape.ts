@@ -1,4 +1,6 @@
+import type { FieldNumbers } from '../protobuf/field-numbers.ts';
 import type { Definitions, Property } from './definition.ts';
+import { SCHEMA } from '../protobuf/decode-schemas.ts';
 
 /** The type of one field, as small as it can be kept. */
 export type FieldShape =
@@ -21,6 +23,8 @@ export interface Field {
   readonly isAtomic?: boolean;
   /** What the field is when an object leaves it out. */
   readonly default?: unknown;
+  /** `false`, `0` or `""` is as good as no value: Go's `omitempty` on a field that is no pointer. */
+  readonly isOmittedZero?: true;
 }
 
 /** The fields of one definition. */
@@ -30,6 +34,8 @@ export interface ObjectShape {
   readonly fields: ReadonlyMap<string, Field>;
   /** Server-side apply takes it for one value. */
   readonly isAtomic: boolean;
+  /** The fields that Go writes with their zero value though nobody has set them: structs, and scalars without `omitempty`. */
+  readonly neverAbsent?: readonly string[];
 }
 
 const SPECIAL: Readonly<Record<string, FieldShape>> = {
@@ -40,6 +46,21 @@ const SPECIAL: Readonly<Record<string, FieldShape>> = {
 };
 const ANY: FieldShape = { type: 'any' };
 const REF = '#/definitions/';
+const SCALARS: ReadonlySet<FieldShape['type']> = new Set(['string', 'bytes', 'boolean', 'int32', 'int64', 'number']);
+
+const SCHEMA_OBJECT: FieldShape = { type: 'object', definition: SCHEMA };
+const SCHEMA_LIST: FieldShape = { type: 'array', items: SCHEMA_OBJECT };
+const SCHEMA_MAP: FieldShape = { type: 'map', values: SCHEMA_OBJECT };
+/** The fields of a CRD's schema that hold schemas again, which the generated definitions do not say. */
+const SUBSCHEMAS: Readonly<Record<string, FieldShape>> = {
+  allOf: SCHEMA_LIST,
+  anyOf: SCHEMA_LIST,
+  oneOf: SCHEMA_LIST,
+  not: SCHEMA_OBJECT,
+  properties: SCHEMA_MAP,
+  patternProperties: SCHEMA_MAP,
+  definitions: SCHEMA_MAP,
+};
 
 /** `[name, field]` of each field, as JSON. */
 type Row = readonly (readonly [string, Field])[];
@@ -52,8 +73,11 @@ export class Shapes {
   readonly #rows = new Map<string, string>();
   readonly #atomic = new Set<string>();
   readonly #shapes = new Map<string, ObjectShape>();
+  readonly #numbers: FieldNumbers | undefined;
 
-  constructor(definitions: Definitions) {
+  /** @param numbers say which zero values Go keeps; without them all are kept */
+  constructor(definitions: Definitions, numbers?: FieldNumbers) {
+    this.#numbers = numbers;
     for (const [definition, { properties, required = [], ...rest }] of Object.entries(definitions)) {
       if (properties === undefined) continue;
       if (rest['x-kubernetes-map-type'] === 'atomic') this.#atomic.add(definition);
@@ -71,12 +95,33 @@ export class Shapes {
     const row = this.#rows.get(definition);
     if (known !== undefined || row === undefined) return known;
     const fields = new Map(JSON.parse(row) as Row);
+    const neverAbsent: string[] = [];
+    const keepsZero = new Map(this.#keptZeros(definition));
+    for (const [name, field] of fields) {
+      const subschemas = definition === SCHEMA ? SUBSCHEMAS[name] : undefined;
+      if (subschemas !== undefined) fields.set(name, { ...field, shape: subschemas });
+      const isScalar = SCALARS.has(field.shape.type);
+      if (isScalar && keepsZero.get(name) === false) fields.set(name, { ...field, isOmittedZero: true });
+      else if (keepsZero.has(name) && isZeroValue(field.default)) neverAbsent.push(name);
+    }
     const name = definition.slice(definition.lastIndexOf('.') + 1);
-    const shape = { name, fields, isAtomic: this.#atomic.has(definition) };
+    const shape = { name, fields, isAtomic: this.#atomic.has(definition), neverAbsent };
     this.#shapes.set(definition, shape);
     this.#rows.delete(definition);
     return shape;
   }
+
+  /** Whether Go keeps the zero value, for each field of a message and of those embedded in it. */
+  *#keptZeros(definition: string): Generator<[string, boolean]> {
+    for (const { name, isEmbedded, keepsZero } of this.#numbers?.get(definition)?.values() ?? []) {
+      if (isEmbedded) yield* this.#keptZeros(`${definition.slice(0, definition.lastIndexOf('.'))}.${name}`);
+      else yield [name, keepsZero];
+    }
+  }
+}
+
+function isZeroValue(value: unknown): boolean {
+  return value === '' || value === 0 || value === false || typeof value === 'object';
 }
 
 function fieldOf(property: Property, definitions: Definitions, isRequired: boolean): Field {

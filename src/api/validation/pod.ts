@@ -20,7 +20,7 @@ export function validatePod(pod: Pod): FieldError[] {
 
 /** What is asked only of new pods: ephemeral containers come later, through their subresource. */
 export function validatePodCreate(pod: Pod): FieldError[] {
-  const errors = validatePod(pod);
+  const errors: FieldError[] = [];
   if ((pod.spec?.ephemeralContainers ?? []).length > 0)
     errors.push(forbiddenField('spec.ephemeralContainers', 'cannot be set on create'));
   if ((pod.spec?.schedulingGates ?? []).length > 0 && pod.spec?.nodeName)

@@ -3,6 +3,7 @@ import type { AuthorizationAttributes } from '../authorization/authorizer.ts';
 import type { Exchange } from '../exchange.ts';
 import type { AuditLog } from './audit-log.ts';
 import { type AuditConfig, auditConfig, type AuditPolicy, type Stage } from './policy.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 /** A body that is bigger is left out, as upstream's truncating backend does. */
 const BODY_BYTES_MAX = 100 * 1024;
@@ -141,7 +142,7 @@ function answerOf(
 function objectOf(body: Buffer | undefined, omitManagedFields: boolean): Record<string, unknown> | undefined {
   if (body === undefined || body.length > BODY_BYTES_MAX) return undefined;
   try {
-    const object: unknown = JSON.parse(body.toString());
+    const object: unknown = parseJson(body.toString());
     if (typeof object !== 'object' || object === null) return undefined;
     const { metadata } = object as { metadata?: Record<string, unknown> };
     if (omitManagedFields && metadata !== undefined) delete metadata['managedFields'];

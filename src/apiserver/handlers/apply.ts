@@ -15,6 +15,8 @@ import { checkFieldManager } from './field-manager.ts';
 import { applyForKubectl } from './last-applied.ts';
 import { changeAndAnswer } from './write.ts';
 import { isTrue } from '../../api/query-flag.ts';
+import { parseJson } from '../../api/exact-json.ts';
+import { copyJson } from '../../api/copy-json.ts';
 
 /** PATCH with a configuration that somebody applies (server-side apply, KEP-555); what is missing is made. */
 export async function handleApply(endpoint: Endpoint): Promise<void> {
@@ -29,7 +31,8 @@ export async function handleApply(endpoint: Endpoint): Promise<void> {
   const change: Change = async (current) => {
     checkConfig(config, expected, endpoint);
     const live = managedOf(current);
-    const applied = await applyForKubectl(live, { ...scope, config, isForced });
+    // A copy: the merged object shares its values, and is altered before a second attempt.
+    const applied = await applyForKubectl(live, { ...scope, config: copyJson(config), isForced });
     const { object, entries } = applied;
     conform(object, expected);
     setEntries(object, entries);
@@ -80,7 +83,7 @@ function checkLimits(json: string): void {
 /** Programs send JSON, which is read ten times faster than YAML. A text that comes out again as it went in has no key twice. */
 function asCompactJson(text: string): ReturnType<typeof parseYamlLenient> | undefined {
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = parseJson(text);
     return JSON.stringify(value) === text.trimEnd() ? { value, duplicates: [] } : undefined;
   } catch {
     return undefined; // YAML's reader takes it, or says what is wrong

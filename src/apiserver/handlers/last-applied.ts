@@ -7,6 +7,7 @@ import { goJson } from '../../api/apply/list-items.ts';
 import { sortedKeys } from '../../api/yaml.ts';
 import { isFields } from '../../api/patch/safe-keys.ts';
 import type { UnknownObject } from '../../api/objects.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 /** Where `kubectl apply` without `--server-side` keeps what it sent the last time. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -45,7 +46,7 @@ function lastApplied({ metadata }: UnknownObject): UnknownObject | undefined {
   const text = metadata?.annotations?.[LAST_APPLIED];
   if (text === undefined || text === '') return undefined;
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = parseJson(text);
     return isFields(value) ? value : undefined;
   } catch {
     return undefined; // who wrote garbage there owns nothing by it
@@ -54,7 +55,7 @@ function lastApplied({ metadata }: UnknownObject): UnknownObject | undefined {
 
 /** The object with its annotation, if it has one, brought to what was applied now. */
 function withLastApplied(object: UnknownObject, config: UnknownObject): UnknownObject {
-  const { annotations = {} } = object.metadata ?? {};
+  const annotations = object.metadata?.annotations ?? {};
   if (!annotations[LAST_APPLIED]) return object;
   const all: Record<string, string> = {
     ...annotations,
@@ -66,7 +67,7 @@ function withLastApplied(object: UnknownObject, config: UnknownObject): UnknownO
 }
 
 function withoutLast(config: UnknownObject): UnknownObject {
-  if (config.metadata?.annotations === undefined) return config;
+  if (!config.metadata?.annotations) return config;
   const { [LAST_APPLIED]: _last, ...annotations } = config.metadata.annotations;
   return { ...config, metadata: { ...config.metadata, annotations } };
 }

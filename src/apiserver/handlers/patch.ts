@@ -10,6 +10,7 @@ import { beyondLimits } from '../../api/json-limits.ts';
 import { handleApply, refuseForce } from './apply.ts';
 import { expectedBody, fieldValidation, objectRequest, type Endpoint, type Expected } from './endpoint.ts';
 import { changeAndAnswer } from './write.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 const TYPES = {
   'application/json-patch+json': 'json',
@@ -105,7 +106,7 @@ function parse(text: string, type: PatchType): unknown {
   if (beyond !== null) throw badRequest(`${prefix}${beyond}`);
   let patch: unknown;
   try {
-    patch = JSON.parse(text);
+    patch = parseJson(text);
   } catch {
     throw badRequest(`${prefix}${jsonErrorText(text)}`);
   }

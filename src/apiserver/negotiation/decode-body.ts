@@ -13,6 +13,7 @@ import type { ObjectSchema } from '../../api/schema/object-schema.ts';
 import type { ObjectShape, Shapes } from '../../api/schema/shape.ts';
 import { badRequest, StatusError } from '../../api/status.ts';
 import { parseYamlLenient, sortedKeys } from '../../api/yaml.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 /** What a body is expected to be. */
 export interface ExpectedBody {
@@ -142,7 +143,7 @@ function parseObject(text: string, expected: ExpectedBody, unrecognized: (why: s
   const beyond = beyondLimits(text);
   if (beyond !== null) throw unrecognized(`${noKind}: ${beyond}`);
   try {
-    value = JSON.parse(text);
+    value = parseJson(text);
   } catch {
     throw unrecognized(`${noKind}: ${jsonErrorText(text)}`);
   }

@@ -1,5 +1,5 @@
 import { copyJson } from '../../api/copy-json.ts';
-import { invalidObject } from '../../api/field-error.ts';
+import { invalidObject, firstErrors } from '../../api/field-error.ts';
 import type { UnknownObject } from '../../api/objects.ts';
 import { alreadyExists, StatusError } from '../../api/status.ts';
 import { dns1123Subdomain } from '../../api/validation/names.ts';
@@ -54,7 +54,7 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
   await trackFields(core, request, object, null);
   const attributes = admissionAttributes(core, request, 'CREATE', object, null);
   if (request.isAdmitted) await core.admission.mutate(attributes, signal);
-  if (hasStatus(view) && view.strategy.keepsStatusOnCreate !== true) delete object['status'];
+  if (hasStatus(view) && view.strategy.keepsStatusOnCreate !== true) resetStatus(object, view);
   view.kind.schema.applyDefaults(object);
   await view.strategy.prepareForCreate?.(object, context);
   const named = { ...context, name: metaOf(object).name ?? '' };
@@ -63,6 +63,14 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
   view.strategy.canonicalize?.(object);
   if (request.isAdmitted) await core.admission.validate(attributes, signal);
   return store(core, request, object, named);
+}
+
+/** A new object of a built-in kind has the zero value as its status, one of a custom kind has none. */
+function resetStatus(object: UnknownObject, { kind }: KindView): void {
+  const blank: UnknownObject = {};
+  kind.schema.conform(blank);
+  if (blank['status'] === undefined) delete object['status'];
+  else object['status'] = blank['status'];
 }
 
 async function review(
@@ -75,7 +83,7 @@ async function review(
   view.kind.schema.applyDefaults(object);
   const attributes = admissionAttributes(core, request, 'CREATE', object, null);
   if (request.isAdmitted) await core.admission.mutate(attributes, signal);
-  const errors = view.strategy.validate?.(object, context) ?? [];
+  const errors = firstErrors(() => view.strategy.validate?.(object, context) ?? []);
   if (errors.length > 0) throw invalidObject(view.qualifiedKind, metaOf(object).name ?? '', errors);
   if (request.isAdmitted) await core.admission.validate(attributes, signal);
   return (await view.strategy.review?.(object, context)) ?? object;
@@ -106,11 +114,11 @@ async function store(
 function checkNew(object: UnknownObject, view: KindView, context: StrategyContext): void {
   const { namespaced, strategy } = view.kind;
   const rules = { namespaced, name: nameCheck(view), takesAnyFinalizer: strategy.takesAnyFinalizer === true };
-  const errors = [
+  const errors = firstErrors(() => [
     ...validateObjectMeta(metaOf(object), rules),
     ...(strategy.validate?.(object, context) ?? []),
     ...(strategy.validateNew?.(object, context) ?? []),
-  ];
+  ]);
   if (errors.length > 0) throw invalidObject(view.qualifiedKind, metaOf(object).name ?? '', errors);
 }
 

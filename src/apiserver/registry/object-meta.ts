@@ -4,7 +4,8 @@ import type { ObjectMeta, UnknownObject } from '../../api/objects.ts';
 import { badRequest } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
-import type { KindView } from './kind-view.ts';
+import { hasStatus, type KindView } from './kind-view.ts';
+import { isSameValue } from '../../api/apply/compare.ts';
 
 const SUFFIX_LENGTH = 5;
 /** A base longer than this is cut, so that the name fits 63 characters. */
@@ -63,10 +64,13 @@ export function carryMeta(object: UnknownObject, old: UnknownObject): void {
   delete meta.selfLink;
 }
 
-/** Counts the generation up when anything but metadata and status differs. */
+/** Counts the generation up when anything differs but metadata and a status that has a subresource of its own. */
 export function countGeneration(object: UnknownObject, old: UnknownObject, view: KindView): void {
-  if (view.kind.hasGeneration !== true) return;
-  const { metadata: _meta, status: _status, ...rest } = object;
-  const { metadata: _oldMeta, status: _oldStatus, ...oldRest } = old;
-  if (!sameJson(rest, oldRest)) metaOf(object).generation = (old.metadata?.generation ?? 0) + 1;
+  const { hasGeneration, isCustom } = view.kind;
+  if (hasGeneration !== true) return;
+  const ignored = { metadata: null, ...(isCustom === true && !hasStatus(view) ? {} : { status: null }) };
+  // In a custom object null and an empty list say something.
+  const isSame = isCustom === true ? isSameValue : sameJson;
+  if (!isSame({ ...object, ...ignored }, { ...old, ...ignored }))
+    metaOf(object).generation = (old.metadata?.generation ?? 0) + 1;
 }

@@ -1,5 +1,5 @@
 import { copyJson } from '../../api/copy-json.ts';
-import { invalidObject, invalid } from '../../api/field-error.ts';
+import { invalidObject, invalid, firstErrors, withoutErrors, type FieldError } from '../../api/field-error.ts';
 import type { UnknownObject } from '../../api/objects.ts';
 import { badRequest, conflict, notFound, StatusError } from '../../api/status.ts';
 import { validateObjectMetaUpdate } from '../../api/validation/object-meta.ts';
@@ -13,6 +13,8 @@ import { hasStatus, type KindView } from './kind-view.ts';
 import { carryMeta, countGeneration, ensureNamespace, metaOf } from './object-meta.ts';
 import type { Reservation, StrategyContext, UpdateRules } from './strategy.ts';
 import { viewRules } from './view-subresource.ts';
+import { decodedAnew, keepStoredForm } from './stored-form.ts';
+import { isSameValue } from '../../api/apply/compare.ts';
 
 /**
  * Makes the new object from the current one, of which it gets a copy of its own; may be called again after a conflict.
@@ -119,17 +121,21 @@ interface Plan {
 async function plan(core: RegistryCore, request: ObjectRequest, current: StoredItem, change: Change): Promise<Plan> {
   const { view, isDryRun, signal } = request;
   const stored = await view.loaded(current, signal);
-  const old = view.read(stored);
+  const asStored = view.read(stored);
+  const old = decodedAnew(asStored, view);
   const changed = await change(copyJson(old));
-  if (changed === null) return { object: old };
+  if (changed === null) return { object: asStored };
   checkIdentity(changed, old, request);
   const context = strategyContext(core, request);
   const object = await prepare(core, request, changed, old, context);
+  if (old !== asStored) keepStoredForm(object, old, asStored);
   let text = await view.textOf(object, signal);
   metaOf(object).resourceVersion = String(current.revision);
-  // Times are of one length: only then may they be all that differs.
+  // Texts that differ only in times or in the order of their keys are of one length.
   const isSimilar = text !== current.text && text.length === current.text.length;
-  if (isSimilar && keepTimes(object, old)) text = await view.textOf(object, signal);
+  const isSame = isSimilar && (keepTimes(object, asStored) || isSameValue(object, asStored));
+  // A custom object may be stored in another version than it would be now: that is a change.
+  if (isSame) text = view.kind.isCustom === true ? await view.textOf(object, signal) : current.text;
   const isGone = isFinished(object, old, view);
   if (isDryRun || (text === current.text && !isGone)) return { object };
   const reservation = await view.strategy.beginUpdate?.(object, old, context);
@@ -179,11 +185,16 @@ async function prepare(
   if (subresource === 'status') keepAllButStatus(object, old);
   await rules.prepareForUpdate?.(object, old, context);
   if (rules.keepsGeneration !== true) countGeneration(object, old, view);
-  const errors = [
-    ...validateObjectMetaUpdate(metaOf(object), metaOf(old), view.strategy.takesAnyFinalizer),
-    ...(subresource === '' ? (view.strategy.validate?.(object, context) ?? []) : []),
-    ...(rules.validateUpdate?.(object, old, context) ?? []),
+  const errorsOf = (one: UnknownObject): FieldError[] => [
+    ...validateObjectMetaUpdate(metaOf(one), metaOf(old), view.strategy.takesAnyFinalizer),
+    ...(subresource === '' ? (view.strategy.validate?.(one, context) ?? []) : []),
+    ...(rules.validateUpdate?.(one, old, context) ?? []),
   ];
+  const errors = firstErrors(() => {
+    const found = errorsOf(object);
+    // An object from before a rule may go on breaking it. Custom kinds do the same by their schemas.
+    return found.length === 0 || view.kind.isCustom === true ? found : withoutErrors(found, errorsOf(old));
+  });
   if (errors.length > 0) throw invalidObject(view.qualifiedKind, request.name, errors);
   if (subresource === '') for (const warning of warningsOf(view.resource, object, old)) request.warn(warning);
   view.strategy.canonicalize?.(object);

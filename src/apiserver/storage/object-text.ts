@@ -1,4 +1,5 @@
 import type { UnknownObject } from '../../api/objects.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 /**
  * Objects as texts. The stored text is JSON that begins `{"kind":…,"apiVersion":…,"metadata":{`, without
@@ -47,7 +48,7 @@ const HEAD = /\{"(?:kind|apiVersion)":"[^"]*","(?:kind|apiVersion)":"[^"]*","met
 
 /** The object of a stored text, a new one on each call, with its resourceVersion. */
 export function parseStored(text: string, revision: number): UnknownObject {
-  const object = JSON.parse(text) as UnknownObject;
+  const object = parseJson(text) as UnknownObject;
   object.metadata ??= {};
   object.metadata.resourceVersion = String(revision);
   return object;

@@ -1,6 +1,5 @@
 import { copyJson } from '../../api/copy-json.ts';
 import type { DeleteOptions, Pod, UnknownObject } from '../../api/objects.ts';
-import { invalidObject } from '../../api/field-error.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
 import {
   validateEphemeralUpdate,
@@ -18,11 +17,9 @@ import { qosClass } from '../../api/qos-class.ts';
 export const podStrategy: Strategy = {
   returnsDeletedObject: true,
 
-  prepareForCreate(object, { name }) {
+  prepareForCreate(object) {
     const pod = object as Pod;
     pod.status = { phase: 'Pending', qosClass: qosClass(pod) };
-    const errors = validatePodCreate(pod).filter(({ message }) => message.startsWith('Forbidden: cannot be set'));
-    if (errors.length > 0) throw invalidObject('Pod', name || (pod.metadata?.name ?? ''), errors);
     if ((pod.spec?.schedulingGates ?? []).length === 0) return;
     pod.status.conditions = [
       {
@@ -35,6 +32,7 @@ export const podStrategy: Strategy = {
     ];
   },
   validate: (object) => validatePod(object as Pod),
+  validateNew: (object) => validatePodCreate(object as Pod),
   validateUpdate: (object, old) => validatePodUpdate(object as Pod, old as Pod),
 
   /** A pod that no node runs, or that has run, has nobody to say goodbye to and goes at once (CheckGracefulDelete). */

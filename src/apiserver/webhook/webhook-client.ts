@@ -10,6 +10,7 @@ import type { RegistryAccess } from '../registry/registry-access.ts';
 import { answerError } from './answer-error.ts';
 import { trustIn } from './ca-bundle.ts';
 import { serviceAddresses, type Address } from './service-address.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 /** Where a webhook is: WebhookClientConfig of admissionregistration.k8s.io and apiextensions.k8s.io alike. */
 export interface WebhookClientConfig {
@@ -241,7 +242,7 @@ function objectOf(text: string): Record<string, unknown> {
 function parse(text: string): unknown {
   if (beyondLimits(text, DEPTH_ONLY) !== null) return undefined;
   try {
-    return JSON.parse(text) as unknown;
+    return parseJson(text);
   } catch {
     return undefined;
   }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Deployment, PodTemplateSpec, ReplicaSet } from '../../api/objects.ts';
 import { textOrder } from '../../api/text-order.ts';
 import { templateHash } from './template-hash.ts';
+import { isEquivalentTemplate } from './same-template.ts';
 
 /** Which ReplicaSet is which of a Deployment's, and the revisions they carry (kubernetes pkg/controller/deployment/util). */
 
@@ -33,14 +34,22 @@ function bareTemplate(template: PodTemplateSpec | undefined): unknown {
 
 /** Whether two templates make the same pods: their hash labels do not count. */
 export function isSameTemplate(a: PodTemplateSpec | undefined, b: PodTemplateSpec | undefined): boolean {
-  return isDeepStrictEqual(bareTemplate(a), bareTemplate(b));
+  return isEquivalentTemplate(bareTemplate(a), bareTemplate(b));
 }
 
-/** The oldest set of the deployment's present template; more than one can only come of a race long ago. */
+/**
+ * The set of the deployment's present template. An earlier release made a set for each form of one template: then it is the
+ * one of the latest revision. Sets of the very same form can only come of a race long ago: then it is the oldest.
+ */
 export function findNewReplicaSet(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
+  const template = deployment.spec?.template;
+  const [exact] = sets
+    .filter((set) => isDeepStrictEqual(bareTemplate(set.spec?.template), bareTemplate(template)))
+    .toSorted((a, b) => textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp));
+  if (exact !== undefined) return exact;
   return sets
-    .filter((set) => isSameTemplate(set.spec?.template, deployment.spec?.template))
-    .toSorted((a, b) => textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp))[0];
+    .toSorted((a, b) => Number(revisionOf(b) - revisionOf(a)))
+    .find((set) => isSameTemplate(set.spec?.template, template));
 }
 
 /** 0 for a set that carries none. Upstream counts in 64 bits, and so may the set of another cluster that is adopted. */

@@ -1,7 +1,7 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { ControllerRevision, KubeObject, OwnerReference, PodTemplateSpec } from '../../api/objects.ts';
 import { textOrder } from '../../api/text-order.ts';
 import { stableJson, templateHash } from './template-hash.ts';
+import { isEquivalentTemplate } from './same-template.ts';
 
 /** How templates of StatefulSets and DaemonSets are kept as ControllerRevisions (kubernetes pkg/controller/history). */
 
@@ -31,13 +31,9 @@ export function templateOf(revision: ControllerRevision): PodTemplateSpec {
   return template;
 }
 
-/** Whether it keeps this template. Go's `creationTimestamp: null` says nothing. */
+/** Whether it keeps this template. */
 export function keepsTemplate(revision: ControllerRevision, template: PodTemplateSpec | undefined): boolean {
-  const plain = ({ metadata, ...rest }: PodTemplateSpec): unknown => {
-    const { creationTimestamp, ...meta } = metadata ?? {};
-    return { ...rest, metadata: (creationTimestamp ?? null) === null ? meta : metadata };
-  };
-  return isDeepStrictEqual(plain(templateOf(revision)), plain(template ?? {}));
+  return isEquivalentTemplate(templateOf(revision), template ?? {});
 }
 
 /** Oldest first. */

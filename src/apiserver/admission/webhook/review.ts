@@ -4,6 +4,7 @@ import { isKnownReason, StatusError } from '../../../api/status.ts';
 import { beyondLimits } from '../../../api/json-limits.ts';
 import type { ServedKind } from '../../registry/served-kind.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
+import { parseJson } from '../../../api/exact-json.ts';
 
 /** The question to a webhook (admission.k8s.io/v1 AdmissionReview). */
 export interface Review {
@@ -81,7 +82,7 @@ function decodePatch(patch: string): unknown {
   const beyond = beyondLimits(text);
   if (beyond !== null) throw new Error(`received undecodable patch in webhook response: ${beyond}`);
   try {
-    return JSON.parse(text) as unknown;
+    return parseJson(text);
   } catch (error) {
     throw new Error('received undecodable patch in webhook response: it is no JSON', { cause: error });
   }
