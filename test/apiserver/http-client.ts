@@ -1,4 +1,4 @@
-import { request as httpsRequest } from 'node:https';
+import { request as httpsRequest, type Agent } from 'node:https';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { TestCluster } from './test-cluster.ts';
 
@@ -15,6 +15,8 @@ export interface CallOptions {
   readonly body?: string | Buffer | object;
   /** Default: the admin's. Null: none. */
   readonly identity?: { readonly certPem: string; readonly keyPem: string } | null;
+  /** Default: a connection of its own. */
+  readonly agent?: Agent;
 }
 
 /** One HTTP/1.1 request to a test cluster. */
@@ -32,7 +34,7 @@ export async function call(
       {
         method,
         ca: cluster.ca,
-        agent: false,
+        agent: options.agent ?? false,
         headers: {
           'content-type': 'application/json',
           ...(bytes === undefined ? {} : { 'content-length': String(Buffer.byteLength(bytes)) }),

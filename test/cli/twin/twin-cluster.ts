@@ -16,6 +16,8 @@ const LIFE_MS = 86_400_000;
 
 /** Processes of a cluster on loopback, each ours or its upstream twin, with keys in a folder of their own. */
 export interface TwinCluster {
+  /** A certificate of the cluster's authority. */
+  sign(subject: Subject): Promise<{ readonly certPem: string; readonly keyPem: string }>;
   readonly folder: string;
   /** Path of a file of the folder: `ca.crt`, `ca.key`, `sa.key`, `sa.pub`, `api.crt`, `api.key`. */
   readonly file: (name: string) => string;
@@ -51,6 +53,7 @@ export async function openTwinCluster(entry = MAIN): Promise<TwinCluster> {
   const self: TwinCluster = {
     folder,
     file,
+    sign,
     kubeconfig: async (name, port, subject) => {
       const { certPem, keyPem } = await sign(subject);
       const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -130,6 +133,7 @@ export async function startApiServer(
   maker: Maker,
   etcd: string,
   name = 'apiserver',
+  flags: readonly string[] = [],
 ): Promise<number> {
   const port = await freePort();
   const { file } = cluster;
@@ -147,6 +151,7 @@ export async function startApiServer(
     '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
     `--service-account-signing-key-file=${file('sa.key')}`,
     '--service-cluster-ip-range=10.96.0.0/12',
+    ...flags,
   ]);
   return port;
 }
