@@ -81,7 +81,11 @@ export function invalidWhole(field: string, detail: string): FieldError {
 
 /** The field must have a value and has none. */
 export function required(field: string, detail = ''): FieldError {
-  return counted({ type: 'FieldValueRequired', field, message: detail === '' ? 'Required value' : `Required value: ${detail}` });
+  return counted({
+    type: 'FieldValueRequired',
+    field,
+    message: detail === '' ? 'Required value' : `Required value: ${detail}`,
+  });
 }
 
 /** The value is not among `valid`, which the message lists in alphabetical order, or in the order given. */
@@ -117,7 +121,11 @@ export function tooLong(field: string, bytesMax: number): FieldError {
 
 /** The list has `actual` elements, more than `countMax`. */
 export function tooMany(field: string, actual: number, countMax: number): FieldError {
-  return counted({ type: 'FieldValueTooMany', field, message: `Too many: ${actual}: must have at most ${countMax} items` });
+  return counted({
+    type: 'FieldValueTooMany',
+    field,
+    message: `Too many: ${actual}: must have at most ${countMax} items`,
+  });
 }
 
 /** What the value refers to is not there. */
@@ -129,7 +137,10 @@ export function valueNotFound(field: string, value: unknown): FieldError {
 function quote(value: unknown): string {
   if (value === undefined || value === null) return 'null';
   const text = JSON.stringify(value);
-  return (text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}...` : text).replaceAll(/\\u00([\da-f]{2})/g, '\\x$1');
+  return (text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}...` : text).replaceAll(
+    /\\u00([\da-f]{2})/g,
+    '\\x$1',
+  );
 }
 
 /**

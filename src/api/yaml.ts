@@ -90,7 +90,13 @@ export function parseYamlTexts(text: string): unknown {
 
 /** A document that any YAML reader gives back as it was. */
 export function formatYaml(value: unknown): string {
-  return dump(value, { schema: WRITTEN, noRefs: true, lineWidth: -1, quoteStyle: 'double', flowLevel: BLOCK_DEPTH_MAX });
+  return dump(value, {
+    schema: WRITTEN,
+    noRefs: true,
+    lineWidth: -1,
+    quoteStyle: 'double',
+    flowLevel: BLOCK_DEPTH_MAX,
+  });
 }
 
 /** The same value with its keys in order, as Go's YAML has them. */

@@ -19,7 +19,8 @@ export interface Case {
 }
 
 /** Stored, these would change the answers to other cases, or make a server call an address. */
-const NEVER_STORED = /Webhook|Policy(?:Binding)?$|^(?:APIService|FlowSchema|LimitRange|Namespace|ResourceQuota|ServiceCIDR)$/;
+const NEVER_STORED =
+  /Webhook|Policy(?:Binding)?$|^(?:APIService|FlowSchema|LimitRange|Namespace|ResourceQuota|ServiceCIDR)$/;
 const STORED_ALL_THE_SAME = new Set(['NetworkPolicy']);
 /** A binding needs a pod, and kube-apiserver serves no beta kind by default. */
 const LEFT_OUT = new Set(['Binding', 'StorageVersionMigration']);

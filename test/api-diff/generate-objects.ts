@@ -39,7 +39,8 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   PodSpec: ['Pod', 'PodTemplate'],
   ResourceClaimSpec: ['ResourceClaim'],
 };
-const ELSEWHERE = /^(?:name|labels|annotations|restartPolicy|activeDeadlineSeconds|hostNetwork|csi|accessModes|capacity)$/;
+const ELSEWHERE =
+  /^(?:name|labels|annotations|restartPolicy|activeDeadlineSeconds|hostNetwork|csi|accessModes|capacity)$/;
 /** Schemas hold schemas. */
 const SUBSCHEMAS = /^(?:anyOf|oneOf|not|definitions|patternProperties)$/;
 const SCHEMA_DEPTH_MAX = 2;

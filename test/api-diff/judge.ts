@@ -87,7 +87,9 @@ export function roundTripFault(kind: Kind, { body }: Verdict): string {
 
 function textOf(verdict: Verdict): string {
   const { message } = verdict.body;
-  return typeof message === 'string' && !isTaken(verdict) ? `${verdict.code} ${message.slice(0, 900)}` : `${verdict.code}`;
+  return typeof message === 'string' && !isTaken(verdict)
+    ? `${verdict.code} ${message.slice(0, 900)}`
+    : `${verdict.code}`;
 }
 
 /** The first place in which two values differ; empty when there is none. */

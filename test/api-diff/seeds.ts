@@ -83,7 +83,9 @@ export const SEEDS: Readonly<Record<string, Fields>> = {
   },
   MutatingAdmissionPolicyBinding: { spec: { policyName: 'web' } },
   MutatingWebhookConfiguration: { webhooks: [webhook] },
-  PersistentVolume: { spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/a' } } },
+  PersistentVolume: {
+    spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/a' } },
+  },
   PersistentVolumeClaim: { spec: claimSpec },
   Pod: { spec: podSpec },
   PodTemplate: { template },

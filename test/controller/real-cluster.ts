@@ -6,7 +6,7 @@ import { type ControllersOptions, runControllers } from '../../src/controller/ru
 import { systemClock } from '../../src/process/clock.ts';
 import { type Log, silentLog } from '../../src/process/log.ts';
 import { type Authority, createAuthority } from '../../src/pki/pki.ts';
-import { startTestCluster, type TestCluster } from '../apiserver/test-cluster.ts';
+import { startTestCluster, type TestCluster, type TestClusterOptions } from '../apiserver/test-cluster.ts';
 import { type CountingClient, countingClient } from './counting-client.ts';
 import { type Boards, createNodes, fakeBoards } from './fake-boards.ts';
 
@@ -29,6 +29,7 @@ export interface RealCluster {
 export interface RealClusterOptions {
   readonly boards?: readonly string[];
   readonly controllers?: Partial<ControllersOptions>;
+  readonly server?: TestClusterOptions;
 }
 
 /** No board is there that could be knocked at, and nobody else is to be. */
@@ -37,9 +38,9 @@ const probe = async () => 'answers' as const;
 /** Starts all of it; the test's end ends it, and fails if the controllers were refused anything. */
 export async function startRealCluster(
   t: Test,
-  { boards: names = ['w1', 'w2'], controllers = {} }: RealClusterOptions = {},
+  { boards: names = ['w1', 'w2'], controllers = {}, server }: RealClusterOptions = {},
 ): Promise<RealCluster> {
-  const api = await startTestCluster();
+  const api = await startTestCluster(server);
   const admin = clientAs(api, api.admin);
   const own = clientAs(api, await api.issueClient('system:kube-controller-manager'));
   const client = countingClient(own);

@@ -94,7 +94,8 @@ class Validator {
     const { items, minItems, maxItems, uniqueItems } = schema;
     const old = itemsBefore(schema, before);
     if (items !== undefined)
-      for (const [i, item] of values.entries()) if (!isFull(result)) merge(result, this.value(item, items, `${path}[${i}]`, old(item)));
+      for (const [i, item] of values.entries())
+        if (!isFull(result)) merge(result, this.value(item, items, `${path}[${i}]`, old(item)));
     const size = values.length;
     const errors: FieldError[] = [];
     if (minItems !== undefined && size < minItems)
@@ -240,8 +241,7 @@ function number(value: number | bigint, schema: JsonSchema, path: string): Resul
     errors.push(
       invalid('', '', `Checked value must be of type ${schema.type} with format ${schema.format} in ${path}`),
     );
-  if (multipleOf !== undefined && !isMultiple(value, multipleOf))
-    wrong(`a multiple of ${multipleOf}`);
+  if (multipleOf !== undefined && !isMultiple(value, multipleOf)) wrong(`a multiple of ${multipleOf}`);
   if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
     wrong(`less than ${exclusiveMaximum ? '' : 'or equal to '}${maximum}`);
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))

@@ -6,7 +6,10 @@ export interface Column {
   readonly description: string;
   /** 0 is always shown, above 0 only with `-o wide`. */
   readonly priority: number;
-  readonly cell: (object: Readonly<Record<string, unknown>>, nowMs: number) => string | number | bigint | boolean | null;
+  readonly cell: (
+    object: Readonly<Record<string, unknown>>,
+    nowMs: number,
+  ) => string | number | bigint | boolean | null;
 }
 
 /** What can be done with a kind's objects, in discovery's and RBAC's words. */

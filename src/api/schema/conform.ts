@@ -55,7 +55,8 @@ function conformAlternatives(schema: Record<string, unknown>, shapes: Shapes, pa
   for (const name of ['additionalProperties', 'additionalItems']) {
     const inner = schema[name];
     if (isRecord(inner)) conformNested(inner, SCHEMA, shapes, place(name));
-    else if (inner !== undefined && typeof inner !== 'boolean') throw new TypeMismatch('boolean or JSON schema expected');
+    else if (inner !== undefined && typeof inner !== 'boolean')
+      throw new TypeMismatch('boolean or JSON schema expected');
   }
   const { items } = schema;
   if (isRecord(items)) conformNested(items, SCHEMA, shapes, place('items'));

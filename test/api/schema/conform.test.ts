@@ -29,6 +29,7 @@ void t.test('conformObject() drops unknown fields and nulls and brings quantitie
   t.same(result, {
     metadata: { name: 'x', creationTimestamp: '2026-01-01T00:00:00Z' },
     spec: { containers: [{ name: 'a', resources: { limits: { cpu: '500m', memory: '1Gi' } } }] },
+    status: {},
   });
   t.end();
 });
@@ -44,10 +45,28 @@ void t.test(
     t.same(result, {
       metadata: { name: 'x' },
       spec: { containers: [], securityContext: {}, volumes: [{ name: 'a', emptyDir: {} }] },
+      status: {},
     });
     t.end();
   },
 );
+
+void t.test('conformObject() drops a zero value unless the field is a pointer, and fills in required ones', (t) => {
+  const container = { name: 'a', tty: false, env: [{ name: 'A', value: '' }], securityContext: { privileged: false } };
+  const result = conformed({
+    spec: { hostNetwork: false, priority: 0, containers: [container], topologySpreadConstraints: [{}] },
+  });
+  t.strictSame(result, {
+    metadata: {},
+    spec: {
+      priority: 0,
+      containers: [{ name: 'a', env: [{ name: 'A' }], securityContext: { privileged: false }, resources: {} }],
+      topologySpreadConstraints: [{ maxSkew: 0, topologyKey: '', whenUnsatisfiable: '' }],
+    },
+    status: {},
+  });
+  t.end();
+});
 
 // encoding/json UnmarshalTypeError
 void t.test('conformObject() complains of a wrong type in the words of Go’s decoder', (t) => {
