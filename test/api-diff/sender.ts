@@ -86,5 +86,5 @@ function pathOf({ collection, specimen }: Case): string {
 }
 
 function verdictOf({ code, json = {}, headers }: Answer): Verdict {
-  return { code, body: json, warnings: String(headers.warning ?? '') };
+  return { code, body: json, warnings: headers.warning ?? '' };
 }
