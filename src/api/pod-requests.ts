@@ -1,5 +1,5 @@
-import type { Container, Pod } from './objects.ts';
-import { parseMilli, parseUnits } from './quantity.ts';
+import type { Container, Pod, PodSpec } from './objects.ts';
+import { parseMilli, parseUnits, formatBytes, formatMilli } from './quantity.ts';
 
 /** Amounts by resource name: `cpu` in thousandths of a core, all else in whole units (bytes, devices). */
 export type Resources = Map<string, number>;
@@ -83,4 +83,14 @@ function containerRequests(pod: Pod, container: Container, isNonZero: boolean): 
   if (isNonZero && !requests.has('cpu')) requests.set('cpu', DEFAULT_CPU_MILLI);
   if (isNonZero && !requests.has('memory')) requests.set('memory', DEFAULT_MEMORY_BYTES);
   return requests;
+}
+
+/** The CPU and memory that a pod's containers request together, as quantities. */
+export function containersNeed({ resources: _whole, overhead: _overhead, ...spec }: PodSpec): Record<string, string> {
+  const sums = podRequests({ apiVersion: 'v1', kind: 'Pod', spec });
+  const [cpu, memory] = [sums.get('cpu'), sums.get('memory')];
+  return {
+    ...(cpu === undefined ? {} : { cpu: formatMilli(cpu) }),
+    ...(memory === undefined ? {} : { memory: formatBytes(memory) }),
+  };
 }

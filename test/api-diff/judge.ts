@@ -1,8 +1,7 @@
 import { isSameValue } from '../../src/api/apply/compare.ts';
 import { copyJson } from '../../src/api/copy-json.ts';
-import { qualifiedKind, type Kind } from '../../src/api/kinds/kind.ts';
+import { qualifiedKind, type Kind, apiVersionOf } from '../../src/api/kinds/kind.ts';
 import { isFields } from '../../src/api/patch/safe-keys.ts';
-import { decodeEnvelope } from '../../src/api/protobuf/decode-object.ts';
 import { BuiltInSchema } from '../../src/api/schema/built-in-schema.ts';
 import { builtInDecoder, builtInEncoder } from '../../src/api/schema/load.ts';
 import type { Verdict } from './sender.ts';
@@ -75,9 +74,8 @@ export function judge(kind: Kind, ours: Verdict, theirs: Verdict): Finding | und
 /** How an object differs after a client has read it in protobuf and sent it back; empty when it does not. */
 export function roundTripFault(kind: Kind, { body }: Verdict): string {
   const schema = new BuiltInSchema(kind.definition, qualifiedKind(kind));
-  const bytes = builtInEncoder().encode(kind.definition, body) ?? new Uint8Array();
-  const { raw, ...type } = decodeEnvelope(bytes);
-  const [before, after] = [copyJson(body), { ...builtInDecoder().decode(kind.definition, raw), ...type }];
+  const decoded = builtInDecoder().decode(kind.definition, builtInEncoder().encode(kind.definition, body));
+  const [before, after] = [copyJson(body), { ...decoded, apiVersion: apiVersionOf(kind), kind: kind.kind }];
   for (const object of [before, after]) {
     schema.conform(object);
     schema.applyDefaults(object);

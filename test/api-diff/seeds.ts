@@ -134,6 +134,7 @@ export const SAMPLES: Readonly<Record<string, unknown>> = {
   externalIPs: ['10.1.2.3'],
   fieldPath: 'metadata.name',
   finalizers: ['example.com/web'],
+  healthCheckNodePort: 30_081,
   ip: '10.1.2.3',
   iqn: 'iqn.2026-01.com.example:web',
   jsonPath: '.spec.size',

@@ -12,6 +12,7 @@ export interface MergeSchema {
   readonly 'x-kubernetes-list-type'?: string | undefined;
   readonly 'x-kubernetes-list-map-keys'?: readonly string[] | undefined;
   readonly 'x-kubernetes-map-type'?: string | undefined;
+  readonly 'x-kubernetes-embedded-resource'?: boolean | undefined;
   readonly 'x-kubernetes-int-or-string'?: boolean | undefined;
   readonly 'x-kubernetes-preserve-unknown-fields'?: boolean | undefined;
 }
@@ -21,8 +22,12 @@ export interface MergeSchema {
  * @param metadata the type of `metadata`, which no such schema describes: `ShapeTypes.get()` has it
  */
 export function customType(schema: MergeSchema, metadata: MergeType): MapType {
-  const own = mergeTypeOf(schema, false);
-  const map = own.type === 'map' ? own : mapOf({ type: 'object' }, false);
+  const own = mergeTypeOf(schema, false, metadata);
+  return asResource(own.type === 'map' ? own : mapOf({ type: 'object' }, false, metadata), metadata);
+}
+
+/** A resource has type and metadata, whatever its schema says. */
+function asResource(map: MapType, metadata: MergeType): MapType {
   const system: Readonly<Record<string, MergeType>> = { apiVersion: STRING, kind: STRING, metadata };
   return {
     ...map,
@@ -35,14 +40,16 @@ const STRING: MergeType = { type: 'scalar', scalar: 'string' };
 const UNTYPED: MergeType = { type: 'scalar', scalar: 'untyped' };
 
 /** @param keepsUnknown whether a schema above lets fields be that it does not name */
-function mergeTypeOf(schema: MergeSchema, keepsUnknown: boolean): MergeType {
+function mergeTypeOf(schema: MergeSchema, keepsUnknown: boolean, metadata: MergeType): MergeType {
   const keeps = keepsUnknown || schema['x-kubernetes-preserve-unknown-fields'] === true;
   switch (schema.type) {
-    case 'object':
-      return mapOf(schema, keeps);
+    case 'object': {
+      const map = mapOf(schema, keeps, metadata);
+      return schema['x-kubernetes-embedded-resource'] === true ? asResource(map, metadata) : map;
+    }
     case 'array': {
       const merge = schema['x-kubernetes-list-type'];
-      const items = schema.items === undefined ? ANY_ATOMIC : mergeTypeOf(schema.items, keeps);
+      const items = schema.items === undefined ? ANY_ATOMIC : mergeTypeOf(schema.items, keeps, metadata);
       const keys = schema['x-kubernetes-list-map-keys'] ?? [];
       return { type: 'list', merge: merge === 'map' || merge === 'set' ? merge : 'atomic', keys, items };
     }
@@ -58,18 +65,18 @@ function mergeTypeOf(schema: MergeSchema, keepsUnknown: boolean): MergeType {
   }
 }
 
-function mapOf(schema: MergeSchema, keepsUnknown: boolean): MapType {
+function mapOf(schema: MergeSchema, keepsUnknown: boolean, metadata: MergeType): MapType {
   const { properties = {}, additionalProperties: others } = schema;
   const types = new Map<string, MergeType>();
   const isFree = others === undefined ? keepsUnknown || Object.keys(properties).length === 0 : others !== false;
-  const values = isFields(others) ? mergeTypeOf(others, keepsUnknown) : isFree ? ANY : undefined;
+  const values = isFields(others) ? mergeTypeOf(others, keepsUnknown, metadata) : isFree ? ANY : undefined;
   return {
     type: 'map',
     isAtomic: schema['x-kubernetes-map-type'] === 'atomic',
     field: (name) => {
       const property = Object.hasOwn(properties, name) ? properties[name] : undefined;
       if (property === undefined) return values;
-      const known = types.get(name) ?? mergeTypeOf(property, keepsUnknown);
+      const known = types.get(name) ?? mergeTypeOf(property, keepsUnknown, metadata);
       types.set(name, known);
       return known;
     },

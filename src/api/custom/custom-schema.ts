@@ -2,7 +2,7 @@ import type { MapType } from '../apply/merge-type.ts';
 import { customType } from '../apply/schema-type.ts';
 import type { UnknownObject } from '../objects.ts';
 import type { ObjectSchema } from '../schema/object-schema.ts';
-import { duplicateFields } from '../schema/strict-scan.ts';
+import { duplicateFields, PROBLEMS_MAX } from '../schema/strict-scan.ts';
 import { applyDefaultValues, dropNulls, hasDefaults } from './default-values.ts';
 import { conformEmbedded, conformMeta, embedsResources, metaProblems, metaType } from './embedded-resource.ts';
 import type { Fields, JsonSchema } from './json-schema.ts';
@@ -38,19 +38,26 @@ export class CustomSchema implements ObjectSchema {
     return this.#rules;
   }
 
-  conform(object: unknown): void {
+  conform(object: unknown, keepsNulls = false): void {
     const { root } = this;
     const fields = object as Fields;
     conformMeta(fields);
     prune(fields, root);
-    dropNulls(fields, root);
+    if (!keepsNulls) dropNulls(fields, root);
     if (this.#embeds) conformEmbedded(fields, root);
   }
 
   strictProblems(text: string): string[] {
+    const { root } = this;
+    const object = JSON.parse(text) as Fields;
+    const inMeta = metaProblems(object, this.#embeds ? root : undefined);
     const unknown: string[] = [];
-    prune(JSON.parse(text) as Fields, this.root, (path) => unknown.push(`unknown field ${JSON.stringify(path)}`));
-    return [...duplicateFields(text), ...metaProblems(text), ...unknown.sort()];
+    prune(
+      object,
+      root,
+      (path) => unknown.length < PROBLEMS_MAX && unknown.push(`unknown field ${JSON.stringify(path)}`),
+    );
+    return [...duplicateFields(text), ...inMeta, ...unknown.sort()].slice(0, PROBLEMS_MAX);
   }
 
   mergeType(): MapType {

@@ -25,11 +25,18 @@ export function conformMeta(object: Fields): void {
   conformObject(object['metadata'], shape, shapes, 'metadata');
 }
 
-/** What strict decoding holds against the metadata of an object, given as JSON text. */
-export function metaProblems(text: string): string[] {
+/** What strict decoding holds against the metadata of an object, and of the resources that its schema embeds in it. */
+export function metaProblems(object: Fields, schema: JsonSchema | undefined): string[] {
   const fields = new Map<string, Field>([['metadata', { shape: { type: 'object', definition: META } }]]);
-  const problems = strictProblems(text, { name: '', fields, isAtomic: false }, builtInShapes());
-  return problems.filter((problem) => problem.startsWith('unknown field "metadata.'));
+  const problemsOf = ({ metadata }: Fields, path: string): string[] =>
+    strictProblems(JSON.stringify({ metadata }), { name: '', fields, isAtomic: false }, builtInShapes()).map(
+      (problem) => (path === '' ? problem : problem.replace('"', () => `${JSON.stringify(path).slice(0, -1)}.`)),
+    );
+  const problems = problemsOf(object, '');
+  eachEmbedded(object, schema, '', (resource, path) => {
+    if (path !== '') problems.push(...problemsOf(resource, path));
+  });
+  return problems;
 }
 
 /** Calls `visit` for each resource that a schema embeds in a value, with its path. */

@@ -53,6 +53,10 @@ export class Rules {
     this.#root = type === null ? undefined : placeOf(schema, schema, type);
   }
 
+  get isEmpty(): boolean {
+    return this.#root === undefined;
+  }
+
   /** @param before the old object on an update */
   validate(object: unknown, before?: Before): Verdict {
     const verdict: Verdict = { errors: [], old: [] };

@@ -273,7 +273,7 @@ function validateNames(names: DefinitionNames | undefined, path: string): FieldE
   if (names === undefined) return [];
   const { plural, singular = '', kind, listKind = '', shortNames = [], categories = [] } = names;
   const label = (field: string, value: string): FieldError[] => {
-    const wrong = value === '' ? [] : dns1035Label(value);
+    const wrong = value === '' && !field.endsWith(']') ? [] : dns1035Label(value);
     return wrong.length === 0 ? [] : [invalid(`${path}.${field}`, value, wrong.join(','))];
   };
   const mixed = (field: string, value: string): FieldError[] => {

@@ -6,7 +6,7 @@ const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
 const TYPE_AND_META = new Set(['metadata', 'kind', 'apiVersion']);
 /** Fields that other dialects of JSON schema have and this one refuses. */
-const REFUSED = ['id', 'additionalItems', 'patternProperties', 'definitions', 'dependencies', '$ref'];
+const REFUSED = ['id', 'additionalItems', 'patternProperties', 'definitions', 'dependencies', '$ref', '$schema'];
 
 /** Where in the whole schema a part stands. */
 interface Place {

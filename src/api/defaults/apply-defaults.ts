@@ -127,7 +127,7 @@ const DEFAULTERS: ReadonlyMap<string, Defaulter> = new Map<string, Defaulter>([
   ['PodDisruptionBudget.policy', (object) => defaultDisruptionBudget(object as PodDisruptionBudget)],
   ['ClusterRoleBinding.rbac.authorization.k8s.io', (object) => defaultBinding(object as ClusterRoleBinding)],
   ['RoleBinding.rbac.authorization.k8s.io', (object) => defaultBinding(object as RoleBinding)],
-  ['PriorityClass.scheduling.k8s.io', (object) => void ((object as PriorityClass).preemptionPolicy ||= PREEMPTS)],
+  ['PriorityClass.scheduling.k8s.io', (object) => void ((object as PriorityClass).preemptionPolicy ??= PREEMPTS)],
   ['CSIDriver.storage.k8s.io', (object) => defaultCsiDriver(object as CSIDriver)],
   ['StorageClass.storage.k8s.io', (object) => defaultStorageClass(object as StorageClass)],
 ]);

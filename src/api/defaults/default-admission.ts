@@ -24,7 +24,7 @@ export function defaultValidatingWebhooks({ webhooks }: ValidatingWebhookConfigu
 export function defaultMutatingWebhooks({ webhooks }: MutatingWebhookConfiguration): void {
   for (const webhook of webhooks ?? []) {
     defaultWebhook(webhook);
-    webhook.reinvocationPolicy ||= 'Never';
+    webhook.reinvocationPolicy ??= 'Never';
   }
 }
 
@@ -32,14 +32,14 @@ export function defaultMutatingWebhooks({ webhooks }: MutatingWebhookConfigurati
 export function defaultValidatingPolicy(policy: ValidatingAdmissionPolicy): void {
   policy.status ??= {};
   if (policy.spec === undefined) return;
-  policy.spec.failurePolicy ||= 'Fail';
+  policy.spec.failurePolicy ??= 'Fail';
   defaultMatch(policy.spec.matchConstraints);
 }
 
 /** Fills in a MutatingAdmissionPolicy. */
 export function defaultMutatingPolicy({ spec }: MutatingAdmissionPolicy): void {
   if (spec === undefined) return;
-  spec.failurePolicy ||= 'Fail';
+  spec.failurePolicy ??= 'Fail';
   defaultMatch(spec.matchConstraints);
 }
 
@@ -57,21 +57,21 @@ export function defaultApiService(service: APIService): void {
 }
 
 function defaultWebhook(webhook: ValidatingWebhook): void {
-  webhook.failurePolicy ||= 'Fail';
+  webhook.failurePolicy ??= 'Fail';
   defaultSelection(webhook);
   webhook.timeoutSeconds ??= TIMEOUT_SECONDS;
-  for (const rule of webhook.rules ?? []) rule.scope ||= '*';
+  for (const rule of webhook.rules ?? []) rule.scope ??= '*';
   if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= HTTPS_PORT;
 }
 
 function defaultMatch(match: MatchResources | undefined): void {
   if (match === undefined) return;
   defaultSelection(match);
-  for (const rule of [...(match.resourceRules ?? []), ...(match.excludeResourceRules ?? [])]) rule.scope ||= '*';
+  for (const rule of [...(match.resourceRules ?? []), ...(match.excludeResourceRules ?? [])]) rule.scope ??= '*';
 }
 
 function defaultSelection(match: Pick<MatchResources, 'matchPolicy' | 'namespaceSelector' | 'objectSelector'>): void {
-  match.matchPolicy ||= 'Equivalent';
+  match.matchPolicy ??= 'Equivalent';
   match.namespaceSelector ??= {};
   match.objectSelector ??= {};
 }

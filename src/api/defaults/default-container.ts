@@ -14,6 +14,7 @@ export function defaultContainer(container: Container | EphemeralContainer): voi
   for (const port of container.ports ?? []) defaultPort(port);
   for (const { valueFrom } of container.env ?? []) {
     if (valueFrom?.fieldRef !== undefined) valueFrom.fieldRef.apiVersion ||= 'v1';
+    if (valueFrom?.fileKeyRef !== undefined) valueFrom.fileKeyRef.optional ??= false;
     const resource = valueFrom?.resourceFieldRef;
     if (resource !== undefined)
       resource.divisor = isQuantity(resource.divisor) ? canonicalQuantity(resource.divisor) : (resource.divisor ?? '0');

@@ -16,10 +16,11 @@ export function defaultResourceClaimTemplate({ spec }: ResourceClaimTemplate): v
 
 function defaultRequests(spec: ResourceClaim['spec'] | undefined): void {
   for (const { exactly, firstAvailable = [] } of spec?.devices?.requests ?? [])
-    for (const request of [...(exactly === undefined ? [] : [exactly]), ...firstAvailable]) defaultCount(request);
+    for (const request of [...(exactly === undefined ? [] : [exactly]), ...firstAvailable]) defaultRequest(request);
 }
 
-function defaultCount(request: Pick<DeviceSubRequest, 'allocationMode' | 'count'>): void {
+function defaultRequest(request: Pick<DeviceSubRequest, 'allocationMode' | 'count' | 'tolerations'>): void {
+  for (const toleration of request.tolerations ?? []) toleration.operator ||= 'Equal';
   request.allocationMode ||= 'ExactCount';
   if (request.allocationMode === 'ExactCount') request.count ||= 1;
 }

@@ -8,7 +8,7 @@ export function defaultIngress(ingress: Ingress): void {
 
 /** Parameters of an IngressClass are cluster-wide unless they say otherwise. */
 export function defaultIngressClass({ spec }: IngressClass): void {
-  if (spec?.parameters !== undefined) spec.parameters.scope ||= 'Cluster';
+  if (spec?.parameters !== undefined) spec.parameters.scope ??= 'Cluster';
 }
 
 /** A NetworkPolicy is about what comes in, and about what goes out if it has rules for that (SetDefaults_NetworkPolicy). */
@@ -19,7 +19,7 @@ export function defaultNetworkPolicy({ spec }: NetworkPolicy): void {
   if ((spec.policyTypes ?? []).length === 0)
     spec.policyTypes = (spec.egress ?? []).length > 0 ? ['Ingress', 'Egress'] : ['Ingress'];
   for (const { ports } of [...(spec.ingress ?? []), ...(spec.egress ?? [])])
-    for (const port of ports ?? []) port.protocol ||= 'TCP';
+    for (const port of ports ?? []) port.protocol ??= 'TCP';
 }
 
 /** Fills in a ServiceCIDR. */

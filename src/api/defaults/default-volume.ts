@@ -1,6 +1,7 @@
 import { defaultPullPolicy } from '../image-name.ts';
 import type { Volume, VolumeProjection } from '../objects.ts';
 import { canonicalQuantity, isQuantity } from '../quantity.ts';
+import { defaultClaimSpec, defaultSource } from './default-storage.ts';
 
 /** Mode of files from Secrets, ConfigMaps and the like: 0644. */
 const FILE_MODE = 0o644;
@@ -10,10 +11,10 @@ const TOKEN_SECONDS = 3600;
 /** Fills in one volume (SetDefaults_Volume and its sources); a volume without a source is an emptyDir. */
 export function defaultVolume(volume: Volume): void {
   if (Object.keys(volume).every((key) => key === 'name')) volume.emptyDir = {};
-  const { emptyDir, hostPath, secret, configMap, downwardAPI, projected, image } = volume;
+  const { emptyDir, secret, configMap, downwardAPI, projected, image } = volume;
   if (emptyDir !== undefined && isQuantity(emptyDir.sizeLimit))
     emptyDir.sizeLimit = canonicalQuantity(emptyDir.sizeLimit);
-  if (hostPath !== undefined) hostPath.type ??= '';
+  defaultSource(volume);
   if (secret !== undefined) secret.defaultMode ??= FILE_MODE;
   if (configMap !== undefined) configMap.defaultMode ??= FILE_MODE;
   if (downwardAPI !== undefined) {
@@ -26,7 +27,7 @@ export function defaultVolume(volume: Volume): void {
   }
   if (image !== undefined) image.pullPolicy ||= defaultPullPolicy(image.reference ?? '');
   const claim = volume.ephemeral?.volumeClaimTemplate;
-  if (claim !== undefined) claim.spec.volumeMode ||= 'Filesystem';
+  if (claim !== undefined) defaultClaimSpec(claim.spec);
 }
 
 function defaultProjection(source: VolumeProjection): void {

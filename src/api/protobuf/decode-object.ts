@@ -3,6 +3,7 @@ import { beyondLimits, OBJECT_LIMITS, tooManyValues } from '../json-limits.ts';
 import type { FieldShape, ObjectShape, Shapes } from '../schema/shape.ts';
 import type { FieldNumbers, WireField } from './field-numbers.ts';
 import { SCHEMA, SCHEMA_FIELDS, SUBRESOURCES } from './decode-schemas.ts';
+import { parseJson } from '../exact-json.ts';
 
 /** A message of a schema is two levels of JSON at most; a hostile message must not exhaust the stack. */
 const DEPTH_MAX = OBJECT_LIMITS.depthMax / 2 - 5;
@@ -185,7 +186,7 @@ function special(type: 'quantity' | 'int-or-string' | 'time' | 'micro-time' | 'a
     case 'int-or-string':
       return (numbers.get(1) ?? 0) === 1 ? text(3) : (numbers.get(2) ?? 0);
     case 'any':
-      return text(1) === '' ? null : parseJson(text(1));
+      return text(1) === '' ? null : readJson(text(1));
     default:
       return numbers.size === 0 ? null : timeText(numbers, type === 'micro-time');
   }
@@ -206,11 +207,11 @@ function isZero(value: unknown): boolean {
   return typeof value === 'object' && Object.keys(value).length === 0;
 }
 
-function parseJson(text: string): unknown {
+function readJson(text: string): unknown {
   const beyond = beyondLimits(text);
   if (beyond !== null) throw new ProtobufError(beyond);
   try {
-    return JSON.parse(text);
+    return parseJson(text);
   } catch (error) {
     throw new ProtobufError('a field that holds JSON is malformed', { cause: error });
   }

@@ -1,6 +1,6 @@
 import { canonicalQuantity } from '../quantity.ts';
 import { StatusError } from '../status.ts';
-import type { FieldShape, ObjectShape, Shapes } from './shape.ts';
+import type { Field, FieldShape, ObjectShape, Shapes } from './shape.ts';
 import { isNumber } from '../exact-json.ts';
 import { SCHEMA } from '../protobuf/decode-schemas.ts';
 
@@ -20,6 +20,18 @@ const NEVER_ABSENT_LISTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['CustomResourceDefinitionSpec', ['versions']],
   ['NonResourcePolicyRule', ['verbs', 'nonResourceURLs']],
   ['PodFailurePolicyOnExitCodesRequirement', ['values']],
+]);
+
+/** Fields of features that are off in Kubernetes 1.36 and that Bramble lacks, by their type's name. They go without a word. */
+const DISABLED: ReadonlyMap<string, readonly string[]> = new Map([
+  ['CSIDriverSpec', ['preventPodSchedulingIfMissing']],
+  ['Device', ['nodeAllocatableResourceMappings']],
+  ['DeviceAttribute', ['bools', 'ints', 'strings', 'versions']],
+  ['Endpoint', ['deprecatedTopology']],
+  ['LeaseSpec', ['preferredHolder', 'strategy']],
+  ['Lifecycle', ['stopSignal']],
+  ['NodeSpec', ['configSource']],
+  ['VolumeProjection', ['clusterTrustBundle', 'podCertificate']],
 ]);
 
 /**
@@ -43,10 +55,17 @@ export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes
     const place = { struct: shape.name, path: path === '' ? name : `${path}.${name}` };
     const next = conform(inner, field.shape, shapes, place);
     // Else a program in Go that reads an object and writes it back would change it.
-    if (field.isOmittedEmpty === true ? isEmpty(next) : field.isOmittedZero === true && !next) delete value[name];
+    if (isOmitted(next, field, shape.name)) delete value[name];
     else if (next !== inner) value[name] = next;
   }
+  for (const name of DISABLED.get(shape.name) ?? []) delete value[name];
   if (shape.name === 'JSONSchemaProps') conformAlternatives(value, shapes, path);
+}
+
+function isOmitted(value: unknown, { isOmittedEmpty, isOmittedZero }: Field, struct: string): boolean {
+  // An autoscaler's empty list of policies is an error, where an absent one gets defaults.
+  if (isOmittedEmpty === true) return struct !== 'HPAScalingRules' && isEmpty(value);
+  return isOmittedZero === true && !value;
 }
 
 /** The fields of a CRD's schema that hold a schema or something else (apiextensions/v1/marshal.go). */

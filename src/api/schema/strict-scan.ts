@@ -3,7 +3,7 @@ import { Shapes, type FieldShape, type ObjectShape } from './shape.ts';
 /** A value of no known shape that is looked into all the same. */
 const ANYTHING: FieldShape = { type: 'any' };
 /** Upstream stops counting there too (sigs.k8s.io/json). */
-const PROBLEMS_MAX = 100;
+export const PROBLEMS_MAX = 100;
 
 /**
  * What strict decoding holds against a JSON text, in the order of the text: `unknown field "spec.x"`,

@@ -17,6 +17,7 @@ import type {
 import { validateMatchConditions, validateMatchResources } from './admission-match.ts';
 import { validateLabelSelector } from './label-selector.ts';
 import { dns1035Label, dns1123Subdomain, pathSegmentName, qualifiedName } from './names.ts';
+import { oneOf } from './checks.ts';
 
 /** Policies and their bindings (pkg/apis/admissionregistration/validation). */
 
@@ -108,12 +109,9 @@ export function validateMutatingPolicy({ spec }: MutatingAdmissionPolicy): Field
   if (spec === undefined) return [required('spec.failurePolicy')];
   const { mutations = [], reinvocationPolicy, matchConstraints } = spec;
   const check = checkOf(spec, { hasPatches: true });
-  const operations = (matchConstraints?.resourceRules ?? []).flatMap((rule) => rule.operations ?? []);
   return [
     ...validatePolicy(spec),
-    ...operations
-      .filter((operation) => !MUTATED.includes(operation))
-      .map((operation) => notSupported('spec.matchConstraints.resourceRules.operations', operation, MUTATED)),
+    ...validateMutated(matchConstraints, 'spec.matchConstraints'),
     ...(mutations.length === 0 ? [required('spec.mutations', 'mutations must contain at least one item')] : []),
     ...mutations.flatMap((mutation, i) => validateMutation(mutation, `spec.mutations[${i}]`, check)),
     ...(reinvocationPolicy ? [] : [required('spec.reinvocationPolicy')]),
@@ -121,6 +119,13 @@ export function validateMutatingPolicy({ spec }: MutatingAdmissionPolicy): Field
       ? []
       : [notSupported('spec.reinvocationPolicy', reinvocationPolicy, REINVOCATION_POLICIES)]),
   ];
+}
+
+/** Nothing can be changed of an object that is deleted. */
+function validateMutated(match: MutatingSpec['matchConstraints'], at: string): FieldError[] {
+  return (match?.resourceRules ?? [])
+    .flatMap(({ operations = [] }) => operations)
+    .flatMap((operation) => oneOf(`${at}.resourceRules.operations`, operation, MUTATED));
 }
 
 function validateMutation(
@@ -200,6 +205,7 @@ function validateVariables(variables: readonly PolicyVariable[], hasParams: bool
 }
 
 export function validatePolicyBinding({
+  kind,
   spec,
 }: ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding): FieldError[] {
   const { policyName = '', paramRef, matchResources } = spec ?? {};
@@ -210,6 +216,7 @@ export function validatePolicyBinding({
     ),
     ...(paramRef === undefined ? [] : validateParamRef(paramRef)),
     ...validateMatchResources(matchResources, 'spec.matchResources'),
+    ...(kind === 'MutatingAdmissionPolicyBinding' ? validateMutated(matchResources, 'spec.matchResources') : []),
   ];
 }
 

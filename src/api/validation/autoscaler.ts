@@ -4,7 +4,8 @@ import type { HorizontalPodAutoscaler, HPAScalingRules, MetricSpec } from '../ob
 import { parseNano } from '../quantity.ts';
 import { dns1123Label, pathSegmentName } from './names.ts';
 import { countsNotNegative } from './numbers.ts';
-import { validateResourceName } from './resources.ts';
+import { validateResourceName, validateQuantity } from './resources.ts';
+import { when } from './checks.ts';
 
 type Target = NonNullable<MetricSpec['resource']>['target'];
 type Reference = NonNullable<HorizontalPodAutoscaler['spec']>['scaleTargetRef'];
@@ -43,6 +44,9 @@ export function validateAutoscaler({ spec }: HorizontalPodAutoscaler): FieldErro
   return [
     ...errors,
     ...validateTarget(scaleTargetRef, 'spec.scaleTargetRef'),
+    ...when(!scaleTargetRef?.apiVersion?.includes('/') && scaleTargetRef?.kind !== 'ReplicationController', () =>
+      invalid('spec.scaleTargetRef.apiVersion', scaleTargetRef?.apiVersion ?? '', 'apiVersion must specify API group'),
+    ),
     ...metrics.flatMap((metric, i) => validateMetric(metric, `spec.metrics[${i}]`)),
     ...validateRules(behavior?.scaleUp, 'spec.behavior.scaleUp'),
     ...validateRules(behavior?.scaleDown, 'spec.behavior.scaleDown'),
@@ -161,6 +165,7 @@ function validateRules(rules: HPAScalingRules | undefined, at: string): FieldErr
     );
   if (selectPolicy !== undefined && !['Disabled', 'Max', 'Min'].includes(selectPolicy))
     errors.push(notSupported(`${at}.selectPolicy`, selectPolicy, ['Disabled', 'Max', 'Min']));
+  errors.push(...validateQuantity('tolerance', rules.tolerance ?? 0, `${at}.tolerance`));
   if (policies.length === 0) errors.push(required(`${at}.policies`, 'must specify at least one Policy'));
   for (const [i, { type, value, periodSeconds }] of policies.entries()) {
     const policy = `${at}.policies[${i}]`;

@@ -8,6 +8,7 @@ import { validateResources } from './resources.ts';
 import { validateContainerSecurity } from './security-context.ts';
 import { validateVolumeDevices, validateVolumeMounts } from './volume-mount.ts';
 import { validatePullPolicy } from './volume.ts';
+import { atMost, each, oneOf, unique, when } from './checks.ts';
 
 /** What a container's rules need to know of its pod. */
 export interface PodFacts {
@@ -53,6 +54,8 @@ export function validateInitContainers(
     if (names.has(container.name)) errors.push(duplicate(`${at}.name`, container.name));
     names.add(container.name);
     errors.push(...validateRestartPolicy(container, at));
+    // Init containers run one after the other, so only the ports of one can meet.
+    errors.push(...hostPortConflicts([container], path));
     if (container.restartPolicy === 'Always') {
       errors.push(...validateLifecycle(container.lifecycle, `${at}.lifecycle`));
       errors.push(...validateProbes(container, at));
@@ -67,7 +70,7 @@ export function validateInitContainers(
         });
     }
   }
-  return [...errors, ...hostPortConflicts(containers, path)];
+  return errors;
 }
 
 /** What is forbidden to an ephemeral container, since nobody planned for it when the pod was placed. */
@@ -126,8 +129,6 @@ function validateCommon(container: Container, facts: PodFacts, at: string): Fiel
   else errors.push(...dns1123Label(container.name).map((why) => invalid(`${at}.name`, container.name, why)));
   const image = container.image ?? '';
   if (image === '') errors.push(required(`${at}.image`));
-  else if (image !== image.trim())
-    errors.push(invalid(`${at}.image`, image, 'must not have leading or trailing whitespace'));
   if (!MESSAGE_POLICIES.includes(container.terminationMessagePolicy ?? 'File'))
     errors.push(
       notSupported(`${at}.terminationMessagePolicy`, container.terminationMessagePolicy, MESSAGE_POLICIES, 'given'),
@@ -139,14 +140,42 @@ function validateCommon(container: Container, facts: PodFacts, at: string): Fiel
   errors.push(...validateVolumeDevices(container, facts, `${at}.volumeDevices`));
   errors.push(...validatePullPolicy(container.imagePullPolicy, `${at}.imagePullPolicy`));
   errors.push(...validateResources(container.resources, `${at}.resources`));
+  errors.push(...validateResizePolicy(container, facts, `${at}.resizePolicy`));
   errors.push(...validateContainerSecurity(container.securityContext, `${at}.securityContext`));
   return errors;
 }
 
-function validateRestartPolicy(container: Container, at: string): FieldError[] {
-  const policy = container.restartPolicy;
-  if (policy === undefined || ['Always', 'Never', 'OnFailure'].includes(policy)) return [];
-  return [notSupported(`${at}.restartPolicy`, policy, ['Always', 'Never', 'OnFailure'])];
+function validateResizePolicy({ resizePolicy = [] }: Container, facts: PodFacts, at: string): FieldError[] {
+  return [
+    ...unique(
+      at,
+      resizePolicy.map(({ resourceName }) => resourceName),
+    ),
+    ...resizePolicy.flatMap(({ resourceName, restartPolicy }) => [
+      ...oneOf(at, resourceName, ['cpu', 'memory']),
+      ...oneOf(
+        at,
+        restartPolicy,
+        facts.restartPolicy === 'Never' ? ['NotRequired'] : ['NotRequired', 'RestartContainer'],
+      ),
+    ]),
+  ];
+}
+
+function validateRestartPolicy({ restartPolicy, restartPolicyRules: rules }: Container, at: string): FieldError[] {
+  return [
+    ...when(restartPolicy === undefined && rules !== undefined, () =>
+      required(`${at}.restartPolicy`, 'must specify restartPolicy when restart rules are used'),
+    ),
+    ...oneOf(`${at}.restartPolicy`, restartPolicy, ['Always', 'Never', 'OnFailure']),
+    ...atMost(`${at}.restartPolicyRules`, rules, 20),
+    ...each(`${at}.restartPolicyRules`, rules, ({ action, exitCodes }, here) => [
+      ...oneOf(`${here}.action`, action, ['Restart', 'RestartAllContainers']),
+      ...when(exitCodes === undefined, () => required(`${here}.exitCodes`, 'must be specified')),
+      ...oneOf(`${here}.exitCodes.operator`, exitCodes?.operator, ['In', 'NotIn']),
+      ...atMost(`${here}.exitCodes.values`, exitCodes?.values, 255),
+    ]),
+  ];
 }
 
 function validatePorts(ports: readonly ContainerPort[], facts: PodFacts, path: string): FieldError[] {

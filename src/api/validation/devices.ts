@@ -1,8 +1,13 @@
 import { deviceSelectorError } from '../cel/device-selector.ts';
-import { forbiddenField, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../field-error.ts';
-import type { DeviceClass, DeviceSubRequest, ResourceClaim, ResourceSlice } from '../objects.ts';
-import { dns1123Label, dns1123Subdomain } from './names.ts';
+import { forbiddenField, invalid, notSupported, required, tooLong, type FieldError } from '../field-error.ts';
+import type { DeviceClass, DeviceSubRequest, ResourceClaim } from '../objects.ts';
+import { dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from './names.ts';
 import { duplicates, immutable } from './object-meta.ts';
+import { atMost, each, needed, oneOf, unique, wellFormed, when } from './checks.ts';
+import { attributeName, DEVICE_EFFECTS } from './resource-slice.ts';
+import { validateDriverName } from './volume-plugins.ts';
+import { isExtended } from './resources.ts';
+import { isFields } from '../patch/safe-keys.ts';
 
 type Devices = NonNullable<ResourceClaim['spec']['devices']>;
 type Request = NonNullable<Devices['requests']>[number];
@@ -12,7 +17,6 @@ const REQUESTS_MAX = 32;
 const ALTERNATIVES_MAX = 8;
 const SELECTORS_MAX = 32;
 const RESERVED_MAX = 256;
-const DEVICES_MAX = 128;
 const EXPRESSION_BYTES_MAX = 10 * 1024;
 const MODES = ['All', 'ExactCount'];
 const ONE_OF = 'exactly one of `exactly` or `firstAvailable` is required';
@@ -24,10 +28,12 @@ export function validateClaimOfDevices({ devices = {} }: ResourceClaim['spec'], 
   const { requests = [], constraints = [], config = [] } = devices;
   const at = `${path}.devices`;
   const names = new Set(requests.flatMap(namesOf));
-  const refs = (given: readonly string[] | undefined, where: string): FieldError[] =>
-    (given ?? []).flatMap((name, i) => (names.has(name) ? [] : [invalid(`${where}.requests[${i}]`, name, NO_REQUEST)]));
+  const refs = (given: readonly string[] | undefined, where: string): FieldError[] => [
+    ...each(`${where}.requests`, given, (name, here) => when(!names.has(name), () => invalid(here, name, NO_REQUEST))),
+    ...unique(`${where}.requests`, given),
+  ];
   return [
-    ...limited(requests, REQUESTS_MAX, `${at}.requests`),
+    ...atMost(`${at}.requests`, requests, REQUESTS_MAX),
     ...duplicates(
       requests.map(({ name }) => name),
       (i) => `${at}.requests[${i}]`,
@@ -35,10 +41,10 @@ export function validateClaimOfDevices({ devices = {} }: ResourceClaim['spec'], 
     ...requests.flatMap((request, i) => validateRequest(request, `${at}.requests[${i}]`)),
     ...constraints.flatMap((constraint, i) => {
       const where = `${at}.constraints[${i}]`;
-      const hasRule = Boolean(constraint.matchAttribute ?? constraint.distinctAttribute);
-      return [...refs(constraint.requests, where), ...(hasRule ? [] : [required(`${where}.matchAttribute`)])];
+      const attribute = constraint.matchAttribute ?? constraint.distinctAttribute;
+      return [...refs(constraint.requests, where), ...needed(`${where}.matchAttribute`, attribute, fullAttributeName)];
     }),
-    ...config.flatMap((one, i) => refs(one.requests, `${at}.config[${i}]`)),
+    ...each(`${at}.config`, config, (one, here) => [...refs(one.requests, here), ...validateOpaque(one, here)]),
   ];
 }
 
@@ -47,7 +53,7 @@ export function validateClaimOfDevicesStatus(now: ResourceClaim, old: ResourceCl
   const { allocation, reservedFor = [] } = now.status ?? {};
   const before = old.status?.allocation;
   const errors = [
-    ...limited(reservedFor, RESERVED_MAX, 'status.reservedFor'),
+    ...atMost('status.reservedFor', reservedFor, RESERVED_MAX),
     ...duplicates(
       reservedFor.map(({ uid }) => uid),
       (i) => `status.reservedFor[${i}]`,
@@ -65,39 +71,28 @@ export function validateClaimOfDevicesStatus(now: ResourceClaim, old: ResourceCl
 
 /** A DeviceClass, apart from its metadata. */
 export function validateDeviceClass({ spec }: DeviceClass): FieldError[] {
-  return validateSelectors(spec.selectors, 'spec.selectors');
-}
-
-/** A ResourceSlice, apart from its metadata: where its devices are, and that their names differ. */
-export function validateResourceSlice({ spec }: ResourceSlice): FieldError[] {
-  const { driver, pool, nodeName, nodeSelector, allNodes, perDeviceNodeSelection, devices = [] } = spec;
-  const places = [nodeName, nodeSelector, allNodes, perDeviceNodeSelection].filter(Boolean).length;
-  const fields = '`nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection`';
+  const isName = (name: string): boolean => isExtended(name) && qualifiedName(`requests.${name}`).length === 0;
   return [
-    ...(driver
-      ? dns1123Subdomain(driver).map((why) => invalid('spec.driver', driver, why))
-      : [required('spec.driver')]),
-    ...(pool.name ? [] : [required('spec.pool.name')]),
-    ...(pool.resourceSliceCount > 0
-      ? []
-      : [invalid('spec.pool.resourceSliceCount', pool.resourceSliceCount, 'must be greater than zero')]),
-    ...(places === 1 ? [] : [required('spec', `exactly one of ${fields} is required`)]),
-    ...limited(devices, DEVICES_MAX, 'spec.devices'),
-    ...duplicates(
-      devices.map(({ name }) => name),
-      (i) => `spec.devices[${i}].name`,
+    ...validateSelectors(spec.selectors, 'spec.selectors'),
+    ...each('spec.config', spec.config, validateOpaque),
+    ...wellFormed('spec.extendedResourceName', spec.extendedResourceName, (name) =>
+      isName(name) ? [] : ['must be a valid extended resource name'],
     ),
-    ...devices.flatMap(({ name }, i) => validateName(name, `spec.devices[${i}].name`)),
   ];
 }
 
-/** Driver, pool and node say whose slice it is. */
-export function validateResourceSliceUpdate(now: ResourceSlice, old: ResourceSlice): FieldError[] {
+function validateOpaque({ opaque }: NonNullable<DeviceClass['spec']['config']>[number], at: string): FieldError[] {
+  if (opaque === undefined) return [required(`${at}.opaque`)];
   return [
-    ...immutable('spec.nodeName', now.spec.nodeName, old.spec.nodeName),
-    ...immutable('spec.driver', now.spec.driver, old.spec.driver),
-    ...immutable('spec.pool.name', now.spec.pool.name, old.spec.pool.name),
+    ...validateDriverName(`${at}.opaque.driver`, opaque.driver),
+    ...when(!isFields(opaque.parameters), () => required(`${at}.opaque.parameters`)),
   ];
+}
+
+function fullAttributeName(name: string): string[] {
+  return name.includes('/')
+    ? attributeName(name)
+    : ['a fully qualified name must be a domain and a name separated by a slash'];
 }
 
 /** Fields that ask for devices which others use. */
@@ -112,16 +107,20 @@ function namesOf({ name, firstAvailable = [] }: Request): string[] {
 }
 
 function validateRequest({ name, exactly, firstAvailable = [] }: Request, path: string): FieldError[] {
-  const errors = validateName(name, `${path}.name`);
+  const errors = needed(`${path}.name`, name, dns1123Label);
   if (exactly !== undefined && firstAvailable.length > 0)
     return [...errors, invalid(path, null, `${ONE_OF}, but multiple fields are set`)];
   if (exactly !== undefined) return [...errors, ...validateAsked(exactly, `${path}.exactly`)];
   if (firstAvailable.length === 0) return [...errors, required(path, ONE_OF)];
   return [
     ...errors,
-    ...limited(firstAvailable, ALTERNATIVES_MAX, `${path}.firstAvailable`),
+    ...atMost(`${path}.firstAvailable`, firstAvailable, ALTERNATIVES_MAX),
+    ...unique(
+      `${path}.firstAvailable`,
+      firstAvailable.map((one) => one.name),
+    ),
     ...firstAvailable.flatMap((one, i) => [
-      ...validateName(one.name, `${path}.firstAvailable[${i}].name`),
+      ...needed(`${path}.firstAvailable[${i}].name`, one.name, dns1123Label),
       ...validateAsked(one, `${path}.firstAvailable[${i}]`),
     ]),
   ];
@@ -133,6 +132,18 @@ function validateAsked(asked: Omit<DeviceSubRequest, 'name'>, path: string): Fie
     ? dns1123Subdomain(deviceClassName).map((why) => invalid(`${path}.deviceClassName`, deviceClassName, why))
     : [required(`${path}.deviceClassName`)];
   errors.push(...validateSelectors(selectors, `${path}.selectors`));
+  errors.push(
+    ...each(`${path}.tolerations`, asked.tolerations, ({ key, operator, value, effect }, at) => [
+      ...wellFormed(`${at}.key`, key, qualifiedName),
+      ...oneOf(`${at}.operator`, operator, ['Equal', 'Exists']),
+      ...wellFormed(
+        `${at}.value`,
+        value,
+        operator === 'Exists' ? () => ['must be empty for operator `Exists`'] : labelValue,
+      ),
+      ...oneOf(`${at}.effect`, effect, DEVICE_EFFECTS),
+    ]),
+  );
   if (!MODES.includes(allocationMode)) errors.push(notSupported(`${path}.allocationMode`, allocationMode, MODES));
   else if (allocationMode === 'ExactCount' && count <= 0)
     errors.push(invalid(`${path}.count`, count, 'must be greater than zero'));
@@ -142,7 +153,7 @@ function validateAsked(asked: Omit<DeviceSubRequest, 'name'>, path: string): Fie
 }
 
 function validateSelectors(selectors: DeviceSubRequest['selectors'], path: string): FieldError[] {
-  const errors = limited(selectors ?? [], SELECTORS_MAX, path);
+  const errors = atMost(path, selectors ?? [], SELECTORS_MAX);
   for (const [i, { cel }] of (selectors ?? []).entries()) {
     const at = `${path}[${i}].cel`;
     if (cel === undefined) {
@@ -157,12 +168,4 @@ function validateSelectors(selectors: DeviceSubRequest['selectors'], path: strin
     if (wrong !== undefined) errors.push(invalid(`${at}.expression`, cel.expression, wrong));
   }
   return errors;
-}
-
-function validateName(name: string, path: string): FieldError[] {
-  return name ? dns1123Label(name).map((why) => invalid(path, name, why)) : [required(path)];
-}
-
-function limited(items: readonly unknown[], countMax: number, path: string): FieldError[] {
-  return items.length > countMax ? [tooMany(path, items.length, countMax)] : [];
 }

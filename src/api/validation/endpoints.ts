@@ -5,12 +5,14 @@ import type { EndpointAddress, EndpointSlice, Endpoints } from '../objects.ts';
 import { isIp, isIpv6, NOT_AN_IP, ownOfHosts } from './ip.ts';
 import { dns1123Label, dns1123Subdomain, labelValue, portNumber, qualifiedName } from './names.ts';
 import { immutable } from './object-meta.ts';
+import { atMost, each, type TextCheck, unique, wellFormed } from './checks.ts';
 
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 const ADDRESS_TYPES = ['FQDN', 'IPv4', 'IPv6'];
 const SLICE_ENDPOINTS_MAX = 1000;
 const SLICE_PORTS_MAX = 20_000;
 const SLICE_ADDRESSES_MAX = 100;
+const HINTS_MAX = 8;
 
 /** Endpoints, apart from their metadata. */
 export function validateEndpoints(endpoints: Endpoints): FieldError[] {
@@ -28,6 +30,7 @@ export function validateEndpoints(endpoints: Endpoints): FieldError[] {
       if (!port.name && ports.length > 1) errors.push(required(`${here}.name`));
       else if (port.name) errors.push(...dns1123Label(port.name).map((why) => invalid(`${here}.name`, port.name, why)));
       errors.push(...portNumber(port.port).map((why) => invalid(`${here}.port`, port.port, why)));
+      errors.push(...wellFormed(`${here}.appProtocol`, port.appProtocol, qualifiedName));
       if (!PROTOCOLS.includes(port.protocol ?? ''))
         errors.push(notSupported(`${here}.protocol`, port.protocol ?? '', PROTOCOLS));
     }
@@ -38,8 +41,7 @@ export function validateEndpoints(endpoints: Endpoints): FieldError[] {
 function validateAddress({ ip, hostname, nodeName }: EndpointAddress, at: string): FieldError[] {
   const errors = isIp(ip) ? validateReachable(ip, `${at}.ip`) : [invalid(`${at}.ip`, ip, NOT_AN_IP)];
   if (hostname) errors.push(...dns1123Label(hostname).map((why) => invalid(`${at}.hostname`, hostname, why)));
-  if (nodeName) errors.push(...dns1123Subdomain(nodeName).map((why) => invalid(`${at}.nodeName`, nodeName, why)));
-  return errors;
+  return [...errors, ...wellFormed(`${at}.nodeName`, nodeName, dns1123Subdomain)];
 }
 
 /** An endpoint that would lead a client back to its own host is a hole in the host (CVE-2015-7528 and kin). */
@@ -65,18 +67,26 @@ export function validateEndpointSlice(slice: EndpointSlice): FieldError[] {
       errors.push(tooMany(`${at}.addresses`, addresses.length, SLICE_ADDRESSES_MAX));
     for (const [j, address] of addresses.entries())
       errors.push(...validateSliceAddress(address, slice.addressType, `${at}.addresses[${j}]`));
-    if (endpoint.hostname)
-      errors.push(...dns1123Label(endpoint.hostname).map((why) => invalid(`${at}.hostname`, endpoint.hostname, why)));
-    if (endpoint.nodeName)
-      errors.push(
-        ...dns1123Subdomain(endpoint.nodeName).map((why) => invalid(`${at}.nodeName`, endpoint.nodeName, why)),
-      );
-    for (const [key, value] of Object.entries(endpoint.deprecatedTopology ?? {})) {
-      errors.push(...qualifiedName(key).map((why) => invalid(`${at}.deprecatedTopology`, key, why)));
-      errors.push(...labelValue(value).map((why) => invalid(`${at}.deprecatedTopology`, value, why)));
-    }
+    errors.push(
+      ...wellFormed(`${at}.hostname`, endpoint.hostname, dns1123Label),
+      ...wellFormed(`${at}.nodeName`, endpoint.nodeName, dns1123Subdomain),
+      ...validateHints(`${at}.hints.forZones`, endpoint.hints?.forZones, labelValue),
+      ...validateHints(`${at}.hints.forNodes`, endpoint.hints?.forNodes, dns1123Subdomain),
+    );
   }
   return [...errors, ...validateSlicePorts(slice)];
+}
+
+function validateHints(at: string, hints: readonly { name: string }[] | undefined, check: TextCheck): FieldError[] {
+  return [
+    ...atMost(at, hints, HINTS_MAX),
+    ...each(at, hints, ({ name }, here) => wellFormed(`${here}.name`, name, check)),
+    ...unique(
+      at,
+      hints?.map(({ name }) => name),
+      '.name',
+    ),
+  ];
 }
 
 function validateSliceAddress(address: string, type: string, at: string): FieldError[] {
@@ -106,9 +116,7 @@ function validateSlicePorts(slice: EndpointSlice): FieldError[] {
     names.add(name);
     if (!PROTOCOLS.includes(port.protocol ?? ''))
       errors.push(notSupported(`${at}.protocol`, port.protocol ?? '', PROTOCOLS));
-    if (port.port !== undefined && (port.port < 1 || port.port > 65_535))
-      errors.push(invalid(`${at}.port`, port.port, 'must be between 1 and 65535, inclusive'));
-    return errors;
+    return [...errors, ...wellFormed(`${at}.appProtocol`, port.appProtocol, qualifiedName)];
   });
 }
 

@@ -1,7 +1,9 @@
 import type { FieldError } from '../field-error.ts';
 import { invalid, notSupported, required } from '../field-error.ts';
 import type { EnvFromSource, EnvVar } from '../objects.ts';
-import { configMapKey, envVarName } from './names.ts';
+import { configMapKey, envVarName, dns1123Label, dns1123Subdomain, qualifiedName } from './names.ts';
+import { needed, wellFormed } from './checks.ts';
+import { canonicalQuantity } from '../quantity.ts';
 
 const ENV_FIELDS = [
   'metadata.name',
@@ -23,6 +25,8 @@ const VOLUME_FIELDS = [
 ];
 const CONTAINER_RESOURCES = ['limits.cpu', 'limits.ephemeral-storage', 'limits.memory'];
 const RESOURCES = [...CONTAINER_RESOURCES, ...CONTAINER_RESOURCES.map((name) => name.replace('limits', 'requests'))];
+
+const BYTE_DIVISORS = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
 
 type FieldRef = NonNullable<NonNullable<EnvVar['valueFrom']>['fieldRef']>;
 type ResourceRef = NonNullable<NonNullable<EnvVar['valueFrom']>['resourceFieldRef']>;
@@ -48,10 +52,18 @@ function validateSource({ value, valueFrom }: EnvVar, at: string): FieldError[] 
     errors.push(...validateResourceFieldRef(resourceFieldRef, false, `${at}.resourceFieldRef`));
   for (const [name, ref] of Object.entries({ configMapKeyRef, secretKeyRef })) {
     if (ref === undefined) continue;
-    if (!ref.name) errors.push(required(`${at}.${name}.name`));
+    errors.push(...needed(`${at}.${name}.name`, ref.name, dns1123Subdomain));
     if (!ref.key) errors.push(required(`${at}.${name}.key`));
     else errors.push(...configMapKey(ref.key).map((why) => invalid(`${at}.${name}.key`, ref.key, why)));
   }
+  if (fileKeyRef !== undefined)
+    errors.push(
+      ...needed(`${at}.fileKeyRef.key`, fileKeyRef.key, envVarName),
+      ...needed(`${at}.fileKeyRef.volumeName`, fileKeyRef.volumeName, dns1123Label),
+      ...needed(`${at}.fileKeyRef.path`, fileKeyRef.path, (path) =>
+        path.split('/').includes('..') ? ["must not contain '..'"] : [],
+      ),
+    );
   if (sources === 0)
     errors.push(
       invalid(
@@ -78,7 +90,9 @@ function validateFieldRef(ref: FieldRef, fields: readonly string[], at: string):
       ),
     ];
   const subscript = /^(metadata\.(?:labels|annotations))\['(.+)'\]$/.exec(ref.fieldPath);
-  if (subscript !== null || fields.includes(ref.fieldPath)) return [];
+  const [, map, key = ''] = subscript ?? [];
+  if (map !== undefined) return wellFormed(at, map === 'metadata.labels' ? key : key.toLowerCase(), qualifiedName);
+  if (fields.includes(ref.fieldPath === 'spec.host' ? 'spec.nodeName' : ref.fieldPath)) return [];
   if (!ENV_FIELDS.includes(ref.fieldPath) && !VOLUME_FIELDS.includes(ref.fieldPath))
     return [
       invalid(
@@ -101,7 +115,13 @@ export function validateResourceFieldRef(ref: ResourceRef, isVolume: boolean, at
   if (!ref.resource) return [required(`${at}.resource`)];
   if (!RESOURCES.includes(ref.resource) && !/^(limits|requests)\.hugepages-/.test(ref.resource))
     return [notSupported(`${at}.resource`, ref.resource, RESOURCES)];
-  return [];
+  const name = ref.resource.replace(/^\w+\./, '').replace(/^hugepages-.*/, 'hugepages');
+  const divisors = name === 'cpu' ? ['1m', '1'] : BYTE_DIVISORS;
+  if (['0', ...divisors].includes(canonicalQuantity(ref.divisor ?? 0))) return [];
+  const listed = divisors.join(name === 'cpu' ? ' and ' : ', ');
+  return [
+    invalid(`${at}.divisor`, ref.resource, `only divisor's values ${listed} are supported with the ${name} resource`),
+  ];
 }
 
 /** Whole ConfigMaps and Secrets as environment variables. */
@@ -109,8 +129,12 @@ export function validateEnvFrom(sources: readonly EnvFromSource[], path: string)
   return sources.flatMap(({ prefix, configMapRef, secretRef }, i) => {
     const at = `${path}[${i}]`;
     const errors = prefix ? envVarName(prefix).map((why) => invalid(`${at}.prefix`, prefix, why)) : [];
-    if (configMapRef !== undefined && !configMapRef.name) errors.push(required(`${at}.configMapRef.name`));
-    if (secretRef !== undefined && !secretRef.name) errors.push(required(`${at}.secretRef.name`));
+    for (const [field, ref] of Object.entries({ configMapRef, secretRef }))
+      // Upstream checks these names as prefixes, which may end with a hyphen.
+      if (ref !== undefined)
+        errors.push(
+          ...needed(`${at}.${field}.name`, ref.name, (name) => dns1123Subdomain(name.replace(/(?<=.)-$/, 'a'))),
+        );
     if (configMapRef === undefined && secretRef === undefined)
       errors.push(invalid(at, '', 'must specify one of: `configMapRef` or `secretRef`'));
     if (configMapRef !== undefined && secretRef !== undefined)

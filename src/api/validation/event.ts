@@ -15,7 +15,7 @@ export function validateEvent(event: CoreEvent): FieldError[] {
   const errors: FieldError[] = [];
   const about = event.involvedObject?.namespace ?? '';
   const own = event.metadata?.namespace ?? '';
-  if (about === '' ? own !== 'default' && own !== 'kube-system' && own !== '' : about !== own)
+  if (about === '' ? own !== 'default' && own !== 'kube-system' && own !== '' : about !== own && !event.eventTime)
     errors.push(invalid('involvedObject.namespace', about, 'does not match event.namespace'));
   if (!event.eventTime) return errors;
   if (!event.reportingComponent) errors.push(required('reportingController'));
@@ -41,9 +41,11 @@ export function validateNewEvent({
   lastTimestamp,
   count,
   source,
+  series,
 }: CoreEvent): FieldError[] {
   const unset = 'needs to be unset';
   return [
+    ...validateSeries(series),
     ...(eventTime ? [] : [required('eventTime')]),
     ...(type === 'Normal' || type === 'Warning' ? [] : [invalid('type', '', `has invalid value: ${type}`)]),
     ...(firstTimestamp ? [invalid('firstTimestamp', '', unset)] : []),
@@ -59,10 +61,31 @@ function validateText(text: string | undefined, at: string): FieldError[] {
   return [];
 }
 
-/** An event of the newer group may only be counted on in its series. */
+function validateSeries(series: CoreEvent['series']): FieldError[] {
+  if (series === undefined) return [];
+  return [
+    ...((series.count ?? 0) < 2 ? [invalid('series.count', '', 'should be at least 2')] : []),
+    ...(series.lastObservedTime ? [] : [required('series.lastObservedTime')]),
+  ];
+}
+
+const FIXED = [
+  'involvedObject',
+  'reason',
+  'message',
+  'source',
+  'firstTimestamp',
+  'lastTimestamp',
+  'count',
+  'type',
+  'eventTime',
+  'action',
+  'related',
+  'reportingComponent',
+  'reportingInstance',
+] as const;
+
+/** Through the newer group an event may only be counted on in its series. */
 export function validateEventUpdate(now: CoreEvent, old: CoreEvent): FieldError[] {
-  if (!old.eventTime) return [];
-  return (['involvedObject', 'reason', 'message', 'eventTime', 'related', 'type'] as const).flatMap((field) =>
-    immutable(field, now[field], old[field]),
-  );
+  return [...validateSeries(now.series), ...FIXED.flatMap((field) => immutable(field, now[field], old[field]))];
 }

@@ -2,6 +2,7 @@ import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../objects.ts';
 import { dns1123Label, dns1123Subdomain } from './names.ts';
+import { wellFormed } from './checks.ts';
 
 type Rule = NonNullable<NonNullable<FlowSchema['spec']>['rules']>[number];
 type Subject = Rule['subjects'][number];
@@ -155,6 +156,7 @@ function validateSubject(subject: Subject, at: string): FieldError[] {
     errors.push(...dns1123Subdomain(account.name).map((why) => invalid(`${at}.${field}.name`, account.name, why)));
   if (account !== undefined && !account.namespace)
     errors.push(required(`${at}.${field}.namespace`, 'must specify namespace for service account'));
+  if (account?.namespace) errors.push(...wellFormed(`${at}.${field}.namespace`, account.namespace, dns1123Label));
   for (const [otherKind, other] of Object.entries(SUBJECT_FIELDS))
     if (other !== field && subject[other] !== undefined)
       errors.push(forbiddenField(`${at}.${other}`, `${other} is forbidden when subject kind is not '${otherKind}'`));

@@ -20,6 +20,11 @@ export function isIp(text: string): boolean {
   return isIpv4(text) || isIpv6(text);
 }
 
+/** Whether two of these addresses or CIDRs are of one family. */
+export function hasFamilyTwice(addresses: readonly string[]): boolean {
+  return new Set(addresses.map((address) => address.includes(':'))).size < addresses.length;
+}
+
 /** Eight groups of hex digits, one run of zeros elided at most, the last two perhaps as IPv4. */
 export function isIpv6(text: string): boolean {
   const halves = text.split('::');

@@ -36,13 +36,15 @@ export function validateJob(job: Job): FieldError[] {
   return errors;
 }
 
-/** What of a Job may change: how many run at once, and how it ends; its pods only before the first has started. */
+/** What of a Job may change: how many run at once, and how it ends; its pods only while it is suspended and has none. */
 export function validateJobUpdate(job: Job, old: Job): FieldError[] {
   const [now, before] = [job.spec, old.spec];
   if (now === undefined || before === undefined) return [required('spec.template.spec.containers')];
   const errors = [...validateWhole(now), ...completionsUpdate(now, before)];
   errors.push(...immutable('spec.selector', now.selector, before.selector));
-  const isFree = before.suspend === true && old.status?.startTime === undefined;
+  const wasSuspended = old.status?.conditions?.some(({ type, status }) => type === 'Suspended' && status === 'True');
+  const isIdle = !old.status?.active && (old.status?.startTime === undefined || wasSuspended === true);
+  const isFree = before.suspend === true && isIdle;
   const template = isFree ? scheduledAs(before.template, now.template) : before.template;
   errors.push(...immutable('spec.template', now.template, template));
   for (const field of [
@@ -162,7 +164,7 @@ function completionsUpdate(now: JobSpec, old: JobSpec): FieldError[] {
   return [invalid('spec.completions', now.completions, 'can only be modified in tandem with spec.parallelism')];
 }
 
-/** The old template with the new one's say about where its pods run: that may change until the first has started. */
+/** The old template with the new one's say about where its pods run and what they need: that may change while it is suspended. */
 function scheduledAs(old: PodTemplateSpec, now: PodTemplateSpec): PodTemplateSpec {
   if (old.spec === undefined || now.spec === undefined) return old;
   const spec: Record<string, unknown> = { ...old.spec };
@@ -171,6 +173,11 @@ function scheduledAs(old: PodTemplateSpec, now: PodTemplateSpec): PodTemplateSpe
     if (given[field] === undefined) delete spec[field];
     else spec[field] = given[field];
   }
+  for (const field of ['containers', 'initContainers'] as const)
+    spec[field] = old.spec[field]?.map((container, i) => ({
+      ...container,
+      resources: now.spec?.[field]?.[i]?.resources,
+    }));
   const affinity = { ...old.spec.affinity, nodeAffinity: now.spec.affinity?.nodeAffinity };
   if (affinity.nodeAffinity === undefined) delete affinity.nodeAffinity;
   if (Object.keys(affinity).length === 0 && now.spec.affinity === undefined) delete spec['affinity'];

@@ -10,25 +10,29 @@ export function validateLabelSelector(selector: LabelSelector | undefined, path:
   const errors = validateLabels(selector.matchLabels, `${path}.matchLabels`);
   for (const [i, { key, operator, values }] of (selector.matchExpressions ?? []).entries()) {
     const at = `${path}.matchExpressions[${i}]`;
-    switch (operator) {
-      case 'In':
-      case 'NotIn':
-        if ((values ?? []).length === 0)
-          errors.push(required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'"));
-        break;
-      case 'Exists':
-      case 'DoesNotExist':
-        if ((values ?? []).length > 0)
-          errors.push(
-            forbiddenField(`${at}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"),
-          );
-        break;
-      default:
-        errors.push(invalid(`${at}.operator`, operator, 'not a valid selector operator'));
-    }
+    errors.push(
+      ...(validateValueCount(operator, values, at) ?? [
+        invalid(`${at}.operator`, operator, 'not a valid selector operator'),
+      ]),
+    );
     errors.push(...qualifiedName(key ?? '').map((why) => invalid(`${at}.key`, key ?? '', why)));
     for (const [j, value] of (values ?? []).entries())
       errors.push(...labelValue(value).map((why) => invalid(`${at}.values[${j}]`, value, why)));
   }
   return errors;
+}
+
+/** A requirement has values if and only if its operator takes some. Undefined for an operator that is not known. */
+export function validateValueCount(
+  operator: string,
+  values: readonly string[] | undefined,
+  at: string,
+): FieldError[] | undefined {
+  const hasValues = (values ?? []).length > 0;
+  if (operator === 'In' || operator === 'NotIn')
+    return hasValues ? [] : [required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'")];
+  if (operator !== 'Exists' && operator !== 'DoesNotExist') return undefined;
+  return hasValues
+    ? [forbiddenField(`${at}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")]
+    : [];
 }

@@ -74,6 +74,18 @@ export function dns1123Subdomain(value: string): string[] {
   return wrong;
 }
 
+const UNDERSCORED_LABEL = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
+const UNDERSCORED = `${UNDERSCORED_LABEL}(\\.${UNDERSCORED_LABEL})*`;
+const UNDERSCORED_RE = new RegExp(`^${UNDERSCORED}$`);
+
+/** A search path of DNS: a subdomain that may hold underscores, as `_sip._tcp.example.com`. */
+export function searchDomain(value: string): string[] {
+  const wrong = value.length > 253 ? [tooManyCharacters(253)] : [];
+  if (!UNDERSCORED_RE.test(value))
+    wrong.push(byPattern(SUBDOMAIN_WORDS.replace("'-' or", "'_', '-' or"), UNDERSCORED, 'example.com'));
+  return wrong;
+}
+
 /** A name with an optional DNS prefix before a slash: the key of a label. */
 export function qualifiedName(value: string): string[] {
   const words =

@@ -1,7 +1,7 @@
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { Node, Taint } from '../objects.ts';
-import { isCidr } from './ip.ts';
+import { isCidr, hasFamilyTwice } from './ip.ts';
 import { labelValue, qualifiedName } from './names.ts';
 import { sameJson } from './object-meta.ts';
 import { validateQuantity } from './resources.ts';
@@ -28,7 +28,7 @@ export function validateNode(node: Node): FieldError[] {
         invalid(`spec.podCIDRs[${i}]`, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'),
       );
   }
-  if (ranges.length > 2)
+  if (hasFamilyTwice(ranges))
     errors.push(invalid('spec.podCIDRs', ranges, 'may specify no more than one CIDR for each IP family'));
   return errors;
 }
@@ -73,6 +73,6 @@ export function validateNodeUpdate(node: Node, old: Node): FieldError[] {
 }
 
 /** Fields that have a complaint of their own, as they were. */
-function kept({ podCIDR, podCIDRs, providerID, configSource }: NonNullable<Node['spec']>): object {
-  return { podCIDR, podCIDRs, providerID, configSource };
+function kept({ podCIDR, podCIDRs, providerID }: NonNullable<Node['spec']>): object {
+  return { podCIDR, podCIDRs, providerID };
 }

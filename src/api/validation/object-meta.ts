@@ -52,6 +52,15 @@ function prefixForm(prefix: string): string {
   return prefix.endsWith('-') && prefix.length > 1 ? `${prefix.slice(0, -1)}a` : prefix;
 }
 
+/** The metadata of a template of claims has labels and annotations alone (ValidateTemplateObjectMeta). */
+export function validateTemplateMeta({ labels, annotations, ...others }: ObjectMeta = {}, path: string): FieldError[] {
+  return [
+    ...validateAnnotations(annotations, `${path}.annotations`),
+    ...validateLabels(labels, `${path}.labels`),
+    ...Object.keys(others).map((field) => forbiddenField(`${path}.${field}`, 'cannot be set')),
+  ];
+}
+
 /** Labels: qualified names with label values. */
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
   return Object.entries(labels ?? {}).flatMap(([key, value]) => [

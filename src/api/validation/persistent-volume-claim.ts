@@ -2,7 +2,7 @@ import type { FieldError } from '../field-error.ts';
 import { forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { PersistentVolumeClaim } from '../objects.ts';
 import { annotationOf, BETA_CLASS, requestedSize } from '../persistent-volume.ts';
-import { canonicalQuantity, compareQuantity } from '../quantity.ts';
+import { compareQuantity } from '../quantity.ts';
 import { validateLabelSelector } from './label-selector.ts';
 import { dns1123Label, dns1123Subdomain } from './names.ts';
 import { immutable, sameJson } from './object-meta.ts';
@@ -37,7 +37,11 @@ export function validateClaimSpec(spec: Spec, at: string): FieldError[] {
   if (dataSourceRef !== undefined) errors.push(...validateSource(dataSourceRef, `${at}.dataSourceRef`));
   if (dataSource !== undefined && dataSourceRef?.namespace)
     errors.push(invalid(at, `${at}.dataSource`, 'may not be specified when dataSourceRef.namespace is specified'));
-  else if (dataSource !== undefined && dataSourceRef !== undefined && !sameJson(dataSource, dataSourceRef))
+  else if (
+    dataSource !== undefined &&
+    dataSourceRef !== undefined &&
+    !sameJson({ ...dataSource, namespace: '' }, { ...dataSourceRef, namespace: '' })
+  )
     errors.push(invalid(at, `${at}.dataSource`, 'must match dataSourceRef'));
   errors.push(...validateClassName(spec.volumeAttributesClassName, `${at}.volumeAttributesClassName`));
   return errors;
@@ -92,17 +96,8 @@ function fixedPart({ spec = {} }: PersistentVolumeClaim, old: PersistentVolumeCl
     volumeName: old.spec?.volumeName ? volumeName : '',
     // A claim from before there was a default class may get it.
     storageClassName: old.spec?.storageClassName === undefined ? '' : storageClassName,
-    ...(isBound
-      ? { resources: { ...limits, requests: others } }
-      : { volumeAttributesClassName, resources: sizesOf(resources) }),
+    ...(isBound ? { resources: { ...limits, requests: others } } : { volumeAttributesClassName, resources }),
   };
-}
-
-/** Equal amounts may be written differently. */
-function sizesOf(resources: Spec['resources']): object {
-  const sizes = (list: Readonly<Record<string, string | number>> | undefined): object =>
-    Object.fromEntries(Object.entries(list ?? {}).map(([name, quantity]) => [name, canonicalQuantity(quantity)]));
-  return { requests: sizes(resources?.requests), limits: sizes(resources?.limits) };
 }
 
 /** What binder and resizers say of a claim (ValidatePersistentVolumeClaimStatusUpdate). */

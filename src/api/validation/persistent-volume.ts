@@ -2,11 +2,12 @@ import type { FieldError } from '../field-error.ts';
 import { forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { PersistentVolume } from '../objects.ts';
 import { parseNano } from '../quantity.ts';
-import { dns1123Subdomain } from './names.ts';
+import { dns1123Subdomain, dns1123Label } from './names.ts';
 import { immutable, sameJson } from './object-meta.ts';
 import { validateNodeSelector } from './placement.ts';
 import { validateQuantity } from './resources.ts';
-import { validateHostPath, validateNfs } from './volume.ts';
+import { validateDriverName, validateHostPath, validateNfs, validatePlugin } from './volume-plugins.ts';
+import { needed } from './checks.ts';
 
 type Spec = NonNullable<PersistentVolume['spec']>;
 
@@ -40,7 +41,7 @@ const SOURCES = [
 ] as const;
 
 /** A PersistentVolume, apart from its metadata (ValidatePersistentVolumeSpec). */
-export function validatePersistentVolume({ spec = {} }: PersistentVolume): FieldError[] {
+export function validatePersistentVolume({ metadata, spec = {} }: PersistentVolume): FieldError[] {
   const errors = validateAccessModes(spec.accessModes, '');
   errors.push(...validateCapacity(spec.capacity ?? {}));
   if (spec.persistentVolumeReclaimPolicy && !RECLAIM_POLICIES.includes(spec.persistentVolumeReclaimPolicy))
@@ -53,7 +54,10 @@ export function validatePersistentVolume({ spec = {} }: PersistentVolume): Field
       errors.push(required('spec.nodeAffinity.required', 'must specify required node constraints'));
     else errors.push(...validateNodeSelector(terms, 'spec.nodeAffinity.required'));
   }
-  errors.push(...validateSource(spec), ...validateClassName(spec.storageClassName, 'spec.storageClassName'));
+  errors.push(
+    ...validateSource(spec, metadata?.name ?? ''),
+    ...validateClassName(spec.storageClassName, 'spec.storageClassName'),
+  );
   errors.push(...validateVolumeMode(spec.volumeMode));
   if (spec.volumeAttributesClassName !== undefined) {
     const at = 'spec.volumeAttributesClassName';
@@ -65,7 +69,7 @@ export function validatePersistentVolume({ spec = {} }: PersistentVolume): Field
   return errors;
 }
 
-function validateSource(spec: Spec): FieldError[] {
+function validateSource(spec: Spec, volumeName: string): FieldError[] {
   const [source, ...others] = SOURCES.filter((name) => spec[name] !== undefined);
   if (source === undefined) return [required('spec', 'must specify a volume type')];
   const errors = others.map((name) => forbiddenField(`spec.${name}`, 'may not specify more than 1 volume type'));
@@ -73,10 +77,8 @@ function validateSource(spec: Spec): FieldError[] {
   if (hostPath !== undefined)
     errors.push(...validateHostPath(hostPath.path ?? '', hostPath.type ?? '', 'spec.hostPath'));
   if (nfs !== undefined) errors.push(...validateNfs(nfs, 'spec.nfs'));
-  if (csi !== undefined) {
-    if (!csi.driver) errors.push(required('spec.csi.driver'));
-    if (!csi.volumeHandle) errors.push(required('spec.csi.volumeHandle'));
-  }
+  if (csi !== undefined) errors.push(...validateCsiSource(csi, 'spec.csi'));
+  errors.push(...validatePlugin(spec, source, { at: `spec.${source}`, name: volumeName, isPersistent: true }));
   if (local !== undefined) {
     if (!local.path) errors.push(required('spec.local.path'));
     else if (local.path.split('/').includes('..'))
@@ -89,6 +91,25 @@ function validateSource(spec: Spec): FieldError[] {
       forbiddenField('spec.persistentVolumeReclaimPolicy', "may not be 'recycle' for a hostPath mount of '/'"),
     );
   return errors;
+}
+
+const CSI_SECRETS = [
+  'controllerPublishSecretRef',
+  'controllerExpandSecretRef',
+  'nodePublishSecretRef',
+  'nodeExpandSecretRef',
+] as const;
+
+/** A volume of a CSI driver. */
+export function validateCsiSource(csi: NonNullable<Spec['csi']>, at: string): FieldError[] {
+  return [
+    ...validateDriverName(`${at}.driver`, csi.driver),
+    ...needed(`${at}.volumeHandle`, csi.volumeHandle),
+    ...CSI_SECRETS.filter((field) => csi[field] !== undefined).flatMap((field) => [
+      ...needed(`${at}.${field}.name`, csi[field]?.name, dns1123Subdomain),
+      ...needed(`${at}.${field}.namespace`, csi[field]?.namespace, dns1123Label),
+    ]),
+  ];
 }
 
 function validateCapacity(capacity: NonNullable<Spec['capacity']>): FieldError[] {

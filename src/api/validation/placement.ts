@@ -10,6 +10,7 @@ import type {
 } from '../objects.ts';
 import { validateLabelSelector } from './label-selector.ts';
 import { dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from './names.ts';
+import { each, wellFormed, when } from './checks.ts';
 
 const WEIGHT = 'must be in the range 1-100';
 const EFFECTS = ['NoExecute', 'NoSchedule', 'PreferNoSchedule'];
@@ -119,9 +120,25 @@ function validatePodTerm(term: PodAffinityTerm, at: string): FieldError[] {
   errors.push(...validateLabelSelector(term.namespaceSelector, `${at}.namespaceSelector`));
   for (const [i, name] of (term.namespaces ?? []).entries())
     errors.push(...dns1123Label(name).map((why) => invalid(`${at}.namespace[${i}]`, name, why)));
+  errors.push(...validateLabelKeys(term, at));
   if (!term.topologyKey) return [...errors, required(`${at}.topologyKey`, 'can not be empty')];
   errors.push(...qualifiedName(term.topologyKey).map((why) => invalid(`${at}.topologyKey`, term.topologyKey, why)));
   return errors;
+}
+
+/** Keys whose values in the pod's own labels are added to a selector. */
+function validateLabelKeys(term: Omit<PodAffinityTerm, 'topologyKey'>, at: string): FieldError[] {
+  const { labelSelector, matchLabelKeys, mismatchLabelKeys } = term;
+  const mismatched = new Set(mismatchLabelKeys);
+  const lists = Object.entries({ matchLabelKeys, mismatchLabelKeys }).flatMap(([field, keys]) =>
+    keys !== undefined && labelSelector === undefined
+      ? [forbiddenField(`${at}.${field}`, 'must not be specified when labelSelector is not set')]
+      : each(`${at}.${field}`, keys, (key, here) => wellFormed(here, key, qualifiedName)),
+  );
+  const both = each(`${at}.matchLabelKeys`, matchLabelKeys, (key, here) =>
+    when(mismatched.has(key), () => invalid(here, key, 'exists in both matchLabelKeys and mismatchLabelKeys')),
+  );
+  return [...lists, ...both];
 }
 
 /** Which taints a pod bears with (ValidateTolerations). */
@@ -171,8 +188,6 @@ export function validateTopologySpread(constraints: readonly TopologySpreadConst
     const errors: FieldError[] = [];
     if (one.maxSkew <= 0) errors.push(invalid(`${at}.maxSkew`, one.maxSkew, 'must be greater than zero'));
     if (!one.topologyKey) errors.push(required(`${at}.topologyKey`, 'can not be empty'));
-    else
-      errors.push(...qualifiedName(one.topologyKey).map((why) => invalid(`${at}.topologyKey`, one.topologyKey, why)));
     if (!UNSATISFIABLE.includes(one.whenUnsatisfiable))
       errors.push(notSupported(`${at}.whenUnsatisfiable`, one.whenUnsatisfiable, UNSATISFIABLE));
     const pair = `{${one.topologyKey}, ${one.whenUnsatisfiable}}`;
@@ -194,8 +209,7 @@ export function validateTopologySpread(constraints: readonly TopologySpreadConst
       if (policy !== undefined && !INCLUSION.includes(policy))
         errors.push(notSupported(`${at}.${field}`, policy, INCLUSION));
     }
-    if ((one.matchLabelKeys ?? []).length > 0 && one.labelSelector === undefined)
-      errors.push(forbiddenField(`${at}.matchLabelKeys`, 'must not be specified when labelSelector is not set'));
+    errors.push(...validateLabelKeys(one, at));
     errors.push(...validateLabelSelector(one.labelSelector, `${at}.labelSelector`));
     return errors;
   });

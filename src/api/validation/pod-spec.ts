@@ -1,15 +1,18 @@
 import type { FieldError } from '../field-error.ts';
-import { invalid, notSupported, required, tooMany } from '../field-error.ts';
+import { invalid, notSupported, required, tooMany, forbiddenField } from '../field-error.ts';
 import type { PodSpec } from '../objects.ts';
 import type { PodFacts } from './container.ts';
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from './container.ts';
 import { isIp } from './ip.ts';
-import { dns1123Label, dns1123Subdomain, qualifiedName } from './names.ts';
+import { dns1123Label, dns1123Subdomain, qualifiedName, searchDomain } from './names.ts';
 import { duplicates, validateLabels } from './object-meta.ts';
 import { validateAffinity, validateTolerations, validateTopologySpread } from './placement.ts';
 import { validateQuantity, validateResourceName, validateResources } from './resources.ts';
 import { validatePodSecurity } from './security-context.ts';
 import { validateVolumes } from './volume.ts';
+import { notLonger, wellFormed } from './checks.ts';
+import { validateReferences } from './pod-references.ts';
+import { validatePodOs } from './pod-os.ts';
 
 const RESTART_POLICIES = ['Always', 'OnFailure', 'Never'];
 const DNS_POLICIES = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
@@ -52,7 +55,7 @@ export function validatePodSpec(spec: PodSpec, path: string): FieldError[] {
   errors.push(...validateNamesInSpec(spec, path));
   errors.push(...validateTolerations(spec.tolerations ?? [], `${path}.tolerations`));
   errors.push(...validateHostAliases(spec, `${path}.hostAliases`));
-  errors.push(...validateRest(spec, path));
+  errors.push(...validateRest(spec, path), ...validateReferences(spec, path), ...validatePodOs(spec, path));
   return errors;
 }
 
@@ -89,24 +92,21 @@ function validateRest(spec: PodSpec, path: string): FieldError[] {
   const errors: FieldError[] = [];
   for (const field of ['priorityClassName', 'runtimeClassName'] as const) {
     const value = spec[field];
-    if (value) errors.push(...dns1123Subdomain(value).map((why) => invalid(`${path}.${field}`, value, why)));
+    errors.push(...wellFormed(`${path}.${field}`, value, dns1123Subdomain));
   }
   const { preemptionPolicy } = spec;
-  if (preemptionPolicy && !['Never', 'PreemptLowerPriority'].includes(preemptionPolicy))
+  if (preemptionPolicy !== undefined && !['Never', 'PreemptLowerPriority'].includes(preemptionPolicy))
     errors.push(notSupported(`${path}.preemptionPolicy`, preemptionPolicy, ['Never', 'PreemptLowerPriority']));
   for (const [name, quantity] of Object.entries(spec.overhead ?? {})) {
     const at = `${path}.overhead[${name}]`;
     errors.push(...validateResourceName(name, at), ...validateQuantity(name, quantity, at));
   }
   errors.push(...validateResources(spec.resources, `${path}.resources`));
-  const os = spec.os?.name;
-  if (os !== undefined && os !== 'linux' && os !== 'windows')
-    errors.push(notSupported(`${path}.os`, os, ['linux', 'windows']));
-  if (!spec.schedulerName) errors.push(required(`${path}.schedulerName`));
-  else if (qualifiedName(spec.schedulerName).length > 0)
-    errors.push(
-      ...qualifiedName(spec.schedulerName).map((why) => invalid(`${path}.schedulerName`, spec.schedulerName, why)),
-    );
+  const at = `${path}.hostnameOverride`;
+  errors.push(...notLonger(at, spec.hostnameOverride, 64), ...wellFormed(at, spec.hostnameOverride, dns1123Subdomain));
+  for (const field of ['setHostnameAsFQDN', 'hostNetwork'] as const)
+    if (spec.hostnameOverride !== undefined && spec[field] === true)
+      errors.push(forbiddenField(at, `may not be specified when ${field} is true`));
   return errors;
 }
 
@@ -155,8 +155,7 @@ function validateDns({ dnsPolicy, dnsConfig }: PodSpec, path: string): FieldErro
     );
   for (const [i, search] of searches.entries()) {
     if (search === '.') continue;
-    const name = search.replace(/\.$/, '').replaceAll('_', '-');
-    errors.push(...dns1123Subdomain(name).map((why) => invalid(`${path}.searches[${i}]`, search, why)));
+    errors.push(...wellFormed(`${path}.searches[${i}]`, search.replace(/\.$/, ''), searchDomain));
   }
   for (const [i, { name }] of (dnsConfig?.options ?? []).entries()) {
     if (!name) errors.push(required(`${path}.options[${i}]`, 'must not be empty'));

@@ -5,6 +5,8 @@ import { isPodTerminal } from '../pod-facts.ts';
 import { IMMUTABLE, immutable, sameJson } from './object-meta.ts';
 import { validateEphemeralContainers } from './container.ts';
 import { validatePodSpec } from './pod-spec.ts';
+import { allNeeded, each, when } from './checks.ts';
+import { eachContainer } from './pod-references.ts';
 
 /** What upstream says to every other change of a pod's spec (ValidatePodUpdate). */
 const ONLY =
@@ -15,7 +17,14 @@ const LESS_OR_EQUAL = 'must be less than or equal to previous value';
 /** A whole Pod, apart from its metadata. */
 export function validatePod(pod: Pod): FieldError[] {
   if (pod.spec === undefined) return [required('spec.containers')];
-  return validatePodSpec(pod.spec, 'spec');
+  // A template may have these faults: admission can still mend them in its pods.
+  const images = eachContainer(pod.spec, 'spec', ({ image = '' }, at) =>
+    when(image !== image.trim(), () => invalid(`${at}.image`, image, 'must not have leading or trailing whitespace')),
+  );
+  const references = each('spec.volumes', pod.spec.volumes, ({ image }, at) =>
+    allNeeded(`${at}.image`, image, 'reference'),
+  );
+  return [...references, ...validatePodSpec(pod.spec, 'spec'), ...images];
 }
 
 /** What is asked only of new pods: ephemeral containers come later, through their subresource. */
@@ -61,9 +70,10 @@ function validateDeadline(seconds: number | undefined, before: number | undefine
 }
 
 function onlyAdds(tolerations: readonly Toleration[], before: readonly Toleration[]): boolean {
-  const sameButSeconds = (a: Toleration, b: Toleration): boolean =>
-    sameJson({ ...a, tolerationSeconds: 0 }, { ...b, tolerationSeconds: 0 });
-  return before.every((old) => tolerations.some((one) => sameButSeconds(one, old)));
+  const keyOf = ({ key, operator, value, effect }: Toleration): string =>
+    JSON.stringify([key, operator, value, effect]);
+  const keys = new Set(tolerations.map(keyOf));
+  return before.every((old) => keys.has(keyOf(old)));
 }
 
 function validateGatesUpdate(spec: PodSpec, before: PodSpec): FieldError[] {

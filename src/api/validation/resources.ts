@@ -2,9 +2,10 @@ import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, required } from '../field-error.ts';
 import type { ResourceRequirements } from '../objects.ts';
 import { canonicalQuantity, compareQuantity, isQuantity, parseNano } from '../quantity.ts';
-import { qualifiedName } from './names.ts';
+import { qualifiedName, dns1123Label } from './names.ts';
 import { NOT_NEGATIVE } from './object-meta.ts';
 import { isStandardResource, NOT_STANDARD } from './quota.ts';
+import { wellFormed } from './checks.ts';
 
 const STANDARD = new Set(['cpu', 'memory', 'ephemeral-storage']);
 const NANO = 1_000_000_000n;
@@ -34,6 +35,7 @@ export function validateResources(resources: ResourceRequirements | undefined, p
     const key = claim.request ? `${claim.name}/${claim.request}` : claim.name;
     if (!claim.name) errors.push(required(`${path}.claims[${i}]`));
     else if (claims.has(key)) errors.push(duplicate(`${path}.claims[${i}]`, key));
+    errors.push(...wellFormed(`${path}.claims[${i}].request`, claim.request, dns1123Label));
     claims.add(key);
   }
   return errors;
@@ -91,7 +93,8 @@ export function validateQuantity(name: string, quantity: string | number, at: st
   return [];
 }
 
-function isExtended(name: string): boolean {
+/** Whether the resource is of a domain other than Kubernetes' own. */
+export function isExtended(name: string): boolean {
   return name.includes('/') && !name.startsWith('kubernetes.io/') && !name.includes('.kubernetes.io/');
 }
 

@@ -1,11 +1,12 @@
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { PodSpec, SecurityContext } from '../objects.ts';
+import { oneOf, when } from './checks.ts';
 
 const ID_RANGE = 'must be between 0 and 2147483647, inclusive';
 const PROFILE_TYPES = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 /** Names of kernel parameters, with dots or slashes between their parts. */
-const SYSCTL = /^([a-z0-9][-_a-z0-9]*[a-z0-9]?[./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$/;
+const SYSCTL = /^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$/;
 
 type Profile = NonNullable<SecurityContext['seccompProfile']>;
 
@@ -54,6 +55,7 @@ export function validatePodSecurity(spec: PodSpec, at: string): FieldError[] {
     errors.push(notSupported(`${at}.fsGroupChangePolicy`, policy, ['Always', 'OnRootMismatch']));
   errors.push(...validateProfile('seccomp', security.seccompProfile, `${at}.seccompProfile`));
   errors.push(...validateProfile('AppArmor', security.appArmorProfile, `${at}.appArmorProfile`));
+  errors.push(...oneOf(`${at}.seLinuxChangePolicy`, security.seLinuxChangePolicy, ['Recursive']));
   const groups = security.supplementalGroupsPolicy;
   if (groups !== undefined && groups !== 'Merge' && groups !== 'Strict')
     errors.push(notSupported(`${at}.supplementalGroupsPolicy`, groups, ['Merge', 'Strict']));
@@ -84,9 +86,13 @@ function validateProfile(sort: string, profile: Profile | undefined, at: string)
       invalid(`${at}.localhostProfile`, profile.localhostProfile, `can only be set when ${sort} type is Localhost`),
     ];
   }
-  const file = profile.localhostProfile ?? '';
-  if (file === '') return [required(`${at}.localhostProfile`, `must be set when ${sort} type is Localhost`)];
-  return sort === 'seccomp' ? descendingPath(file, `${at}.localhostProfile`) : [];
+  const file = profile.localhostProfile;
+  if (file === undefined || (file === '' && sort !== 'seccomp'))
+    return [required(`${at}.localhostProfile`, `must be set when ${sort} type is Localhost`)];
+  if (sort === 'seccomp') return descendingPath(file, `${at}.localhostProfile`);
+  return when(file !== file.trim(), () =>
+    invalid(`${at}.localhostProfile`, file, 'must not be padded with whitespace'),
+  );
 }
 
 /** A path that stays below where it starts. */

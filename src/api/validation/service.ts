@@ -1,10 +1,11 @@
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { Service, ServicePort, ServiceSpec } from '../objects.ts';
-import { isCidr, isIp, NOT_AN_IP, ownOfHosts } from './ip.ts';
+import { isCidr, isIp, NOT_AN_IP, ownOfHosts, hasFamilyTwice } from './ip.ts';
 import { dns1123Label, dns1123Subdomain, portNumber, qualifiedName } from './names.ts';
 import { immutable, validateLabels } from './object-meta.ts';
 import { validatePort } from './probe.ts';
+import { oneOf, unique, wellFormed } from './checks.ts';
 
 const TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'];
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
@@ -36,6 +37,9 @@ export function validateService(service: Service): FieldError[] {
   errors.push(...validateNodePorts(spec));
   errors.push(...validateLoadBalancer(spec));
   errors.push(...validatePolicies(spec));
+  errors.push(
+    ...oneOf('spec.trafficDistribution', spec.trafficDistribution, ['PreferClose', 'PreferSameZone', 'PreferSameNode']),
+  );
   return errors;
 }
 
@@ -72,8 +76,7 @@ function validatePorts(ports: readonly ServicePort[], isHeadless: boolean): Fiel
     if (!port.protocol) errors.push(required(`${at}.protocol`));
     else if (!PROTOCOLS.includes(port.protocol)) errors.push(notSupported(`${at}.protocol`, port.protocol, PROTOCOLS));
     errors.push(...validatePort(port.targetPort, `${at}.targetPort`));
-    if (port.appProtocol)
-      errors.push(...qualifiedName(port.appProtocol).map((why) => invalid(`${at}.appProtocol`, port.appProtocol, why)));
+    errors.push(...wellFormed(`${at}.appProtocol`, port.appProtocol, qualifiedName));
     const pair = `${port.protocol}/${port.port}`;
     // A headless Service has no port of its own, so two names may share a number.
     if (pairs.has(pair) && !isHeadless)
@@ -109,6 +112,8 @@ function validateClusterIps(spec: ServiceSpec): FieldError[] {
   if (addresses.length > 0 && spec.clusterIP !== addresses[0])
     errors.push(invalid('spec.clusterIPs', addresses, 'first value must match `clusterIP`'));
   if (addresses.length > 2) errors.push(invalid('spec.clusterIPs', addresses, 'may only hold up to 2 values'));
+  else if (hasFamilyTwice(addresses))
+    errors.push(invalid('spec.clusterIPs', addresses, 'may specify no more than one IP for each IP family'));
   for (const [i, address] of addresses.entries()) {
     if (address === 'None') {
       if (addresses.length > 1)
@@ -118,6 +123,7 @@ function validateClusterIps(spec: ServiceSpec): FieldError[] {
   for (const [i, family] of (spec.ipFamilies ?? []).entries()) {
     if (!FAMILIES.includes(family)) errors.push(notSupported(`spec.ipFamilies[${i}]`, family, FAMILIES));
   }
+  errors.push(...unique('spec.ipFamilies', spec.ipFamilies));
   const policy = spec.ipFamilyPolicy;
   if (policy !== undefined && !FAMILY_POLICIES.includes(policy))
     errors.push(notSupported('spec.ipFamilyPolicy', policy, FAMILY_POLICIES));
@@ -167,12 +173,7 @@ function validateLoadBalancer(spec: ServiceSpec): FieldError[] {
     if (!isBalancer && spec[field] !== undefined)
       errors.push(forbiddenField(`spec.${field}`, "may only be used when `type` is 'LoadBalancer'"));
   }
-  if (isBalancer && spec.loadBalancerClass)
-    errors.push(
-      ...qualifiedName(spec.loadBalancerClass).map((why) =>
-        invalid('spec.loadBalancerClass', spec.loadBalancerClass, why),
-      ),
-    );
+  if (isBalancer) errors.push(...wellFormed('spec.loadBalancerClass', spec.loadBalancerClass, qualifiedName));
   return errors;
 }
 

@@ -1,4 +1,3 @@
-import { defaultStatefulSet } from '../defaults/default-workload.ts';
 import type { FieldError } from '../field-error.ts';
 import { forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { PodTemplateSpec, StatefulSet } from '../objects.ts';
@@ -8,6 +7,8 @@ import { dns1123Label } from './names.ts';
 import { intOrPercent, notNegative, notOver100Percent, numberOf } from './numbers.ts';
 import { sameJson } from './object-meta.ts';
 import { selectsTemplate, validateLastingTemplate } from './pod-template.ts';
+import { each } from './checks.ts';
+import { validateClaimSpec } from './persistent-volume-claim.ts';
 
 type Spec = NonNullable<StatefulSet['spec']>;
 
@@ -22,7 +23,7 @@ const MUTABLE = [
   'minReadySeconds',
 ];
 
-/** A StatefulSet, apart from its metadata and claims (pkg/apis/apps/validation, ValidateStatefulSetSpec). */
+/** A StatefulSet, apart from its metadata (pkg/apis/apps/validation, ValidateStatefulSetSpec). */
 export function validateStatefulSet({ spec }: StatefulSet): FieldError[] {
   if (spec === undefined) return [required('spec.selector'), required('spec.template.spec.containers')];
   const errors: FieldError[] = [];
@@ -35,6 +36,9 @@ export function validateStatefulSet({ spec }: StatefulSet): FieldError[] {
         notSupported(`spec.persistentVolumeClaimRetentionPolicy.${when}`, policy, ['Retain', 'Delete'], 'given'),
       );
   errors.push(
+    ...each('spec.volumeClaimTemplates', spec.volumeClaimTemplates, (claim, at) =>
+      validateClaimSpec(claim.spec ?? {}, `${at}.spec`),
+    ),
     ...notNegative(spec.replicas, 'spec.replicas'),
     ...notNegative(spec.minReadySeconds, 'spec.minReadySeconds'),
     ...notNegative(spec.ordinals?.start, 'spec.ordinals.start'),
@@ -48,10 +52,7 @@ export function validateStatefulSet({ spec }: StatefulSet): FieldError[] {
 export function validateStatefulSetUpdate(now: StatefulSet, old: StatefulSet): FieldError[] {
   const rest = (spec: object = {}): object =>
     Object.fromEntries(Object.entries(spec).filter(([name]) => !MUTABLE.includes(name)));
-  // One of an older release lacks defaults that have come since.
-  const filled = structuredClone(old);
-  defaultStatefulSet(filled);
-  if (sameJson(rest(now.spec), rest(filled.spec))) return [];
+  if (sameJson(rest(now.spec), rest(old.spec))) return [];
   return [
     forbiddenField(
       'spec',
@@ -90,10 +91,10 @@ function validateTemplate(spec: Spec): FieldError[] {
   const { template, selector, volumeClaimTemplates = [] } = spec;
   if (template?.spec === undefined) return [required('spec.template.spec.containers')];
   const { subdomain: _subdomain, hostname: _hostname, volumes = [], ...rest } = template.spec;
-  const claimed = volumeClaimTemplates.map(({ metadata: { name = '' } = {} }) => name);
+  const claimed = new Set(volumeClaimTemplates.map(({ metadata: { name = '' } = {} }) => name));
   const all = [
-    ...claimed.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
-    ...volumes.filter(({ name }) => !claimed.includes(name)),
+    ...Array.from(claimed, (name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+    ...volumes.filter(({ name }) => !claimed.has(name)),
   ];
   const filled: PodTemplateSpec = { ...template, spec: { ...rest, volumes: all } };
   return [

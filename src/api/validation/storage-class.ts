@@ -1,8 +1,9 @@
 import type { FieldError } from '../field-error.ts';
-import { invalid, notSupported, required, tooLong } from '../field-error.ts';
-import type { StorageClass } from '../objects.ts';
+import { invalid, notSupported, required, tooLong, duplicate } from '../field-error.ts';
+import type { StorageClass, VolumeAttributesClass } from '../objects.ts';
 import { qualifiedName } from './names.ts';
 import { immutable } from './object-meta.ts';
+import { each, needed, unique, wellFormed, when } from './checks.ts';
 
 const PARAMETERS_MAX = 512;
 const PARAMETER_BYTES_MAX = 256 * 1024;
@@ -18,16 +19,41 @@ export function validateStorageClass(storageClass: StorageClass): FieldError[] {
   errors.push(...validateParameters(storageClass.parameters ?? {}));
   if (reclaimPolicy && !RECLAIM_POLICIES.includes(reclaimPolicy))
     errors.push(notSupported('reclaimPolicy', reclaimPolicy, RECLAIM_POLICIES));
-  if (!volumeBindingMode) errors.push(required('volumeBindingMode'));
+  if (volumeBindingMode === undefined) errors.push(required('volumeBindingMode'));
   else if (!BINDING_MODES.includes(volumeBindingMode))
     errors.push(notSupported('volumeBindingMode', volumeBindingMode, BINDING_MODES));
-  for (const [i, { matchLabelExpressions = [] }] of (storageClass.allowedTopologies ?? []).entries())
-    for (const [j, { key, values }] of matchLabelExpressions.entries()) {
-      const at = `allowedTopologies[${i}].matchLabelExpressions[${j}]`;
-      errors.push(...qualifiedName(key ?? '').map((why) => invalid(`${at}.key`, key, why)));
-      if ((values ?? []).length === 0) errors.push(required(`${at}.values`));
-    }
-  return errors;
+  return [...errors, ...validateTopologies(storageClass.allowedTopologies ?? [])];
+}
+
+function validateTopologies(terms: NonNullable<StorageClass['allowedTopologies']>): FieldError[] {
+  const seen = new Set<string>();
+  return each('allowedTopologies', terms, ({ matchLabelExpressions: all = [] }, term) => {
+    const at = `${term}.matchLabelExpressions`;
+    const whole = JSON.stringify(all.map(({ key, values }) => `${key} ${values?.toSorted().join(' ')}`).toSorted());
+    return [
+      ...each(at, all, ({ key, values }, here) => [
+        ...wellFormed(`${here}.key`, key, qualifiedName),
+        ...when(!values?.length, () => required(`${here}.values`)),
+        ...unique(`${here}.values`, values),
+      ]),
+      ...unique(
+        at,
+        all.map(({ key }) => key),
+        '.key',
+      ),
+      ...when(all.length === 0 || seen.size === seen.add(whole).size, () => duplicate(at, '')),
+    ];
+  });
+}
+
+/** A VolumeAttributesClass, apart from its metadata. */
+export function validateAttributesClass({ driverName, parameters }: VolumeAttributesClass): FieldError[] {
+  return [
+    ...needed('driverName', driverName, (name) => qualifiedName(name.toLowerCase())),
+    ...(parameters === undefined
+      ? [required('parameters', 'must contain at least one key/value pair')]
+      : validateParameters(parameters)),
+  ];
 }
 
 /** What a provisioner is told: bounded, and no name empty. */

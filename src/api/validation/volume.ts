@@ -3,19 +3,13 @@ import { duplicate, forbiddenField, invalid, notSupported, required } from '../f
 import type { Volume, VolumeProjection } from '../objects.ts';
 import { compareQuantity, isQuantity } from '../quantity.ts';
 import { validateResourceFieldRef, validateVolumeFieldRef } from './env.ts';
-import { dns1123Label } from './names.ts';
+import { dns1123Label, dns1123Subdomain } from './names.ts';
 import { descendingPath } from './security-context.ts';
+import { validateDriverName, validateHostPath, validateNfs, validatePlugin } from './volume-plugins.ts';
+import { validateClaimSpec } from './persistent-volume-claim.ts';
+import { needed } from './checks.ts';
+import { validateTemplateMeta } from './object-meta.ts';
 
-const HOST_PATH_TYPES = [
-  '',
-  'BlockDevice',
-  'CharDevice',
-  'Directory',
-  'DirectoryOrCreate',
-  'File',
-  'FileOrCreate',
-  'Socket',
-];
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 const MODE = 'must be a number between 0 and 0777 (octal), both inclusive';
 /** A projected token lives at least ten minutes and at most 2^32 seconds. */
@@ -70,36 +64,35 @@ function validateSource(volume: Volume, source: string, at: string): FieldError[
     case 'nfs':
       return validateNfs(nfs ?? {}, at);
     case 'csi':
-      return csi?.driver ? [] : [required(`${at}.driver`)];
-    case 'image':
       return [
-        ...(image?.reference ? [] : [required(`${at}.reference`)]),
-        ...validatePullPolicy(image?.pullPolicy, `${at}.pullPolicy`),
+        ...validateDriverName(`${at}.driver`, csi?.driver),
+        ...(csi?.nodePublishSecretRef === undefined
+          ? []
+          : needed(`${at}.nodePublishSecretRef.name`, csi.nodePublishSecretRef.name, dns1123Subdomain)),
       ];
+    case 'ephemeral':
+      return validateClaimTemplate(volume.ephemeral?.volumeClaimTemplate, `${at}.volumeClaimTemplate`);
+    case 'image':
+      return validatePullPolicy(image?.pullPolicy, `${at}.pullPolicy`);
     default:
-      // The kubelet refuses what it cannot mount.
-      return [];
+      return validatePlugin(volume, source, { at, name: volume.name, isPersistent: false });
   }
+}
+
+function validateClaimTemplate(
+  template: NonNullable<Volume['ephemeral']>['volumeClaimTemplate'],
+  at: string,
+): FieldError[] {
+  if (template === undefined) return [required(at)];
+  return [
+    ...validateTemplateMeta(template.metadata, `${at}.metadata`),
+    ...validateClaimSpec(template.spec, `${at}.spec`),
+  ];
 }
 
 /** When an image is pulled, be it a container's or a volume's. */
 export function validatePullPolicy(policy: string | undefined, at: string): FieldError[] {
   return PULL_POLICIES.includes(policy ?? 'IfNotPresent') ? [] : [notSupported(at, policy, PULL_POLICIES)];
-}
-
-/** A share on a file server. */
-export function validateNfs({ server, path }: { server?: string; path?: string }, at: string): FieldError[] {
-  const errors = server ? [] : [required(`${at}.server`)];
-  if (!path) return [...errors, required(`${at}.path`)];
-  return path.startsWith('/') ? errors : [...errors, invalid(`${at}.path`, path, 'must be an absolute path')];
-}
-
-/** A path of the node itself, and what must be there. */
-export function validateHostPath(path: string, type: string, at: string): FieldError[] {
-  if (path === '') return [required(`${at}.path`)];
-  const errors = path.split('/').includes('..') ? [invalid(`${at}.path`, path, "must not contain '..'")] : [];
-  if (!HOST_PATH_TYPES.includes(type)) errors.push(notSupported(`${at}.type`, type, HOST_PATH_TYPES));
-  return errors;
 }
 
 interface Files {
@@ -159,7 +152,6 @@ function validateProjected(projected: NonNullable<Volume['projected']>, at: stri
   for (const [i, source] of (projected.sources ?? []).entries()) {
     const here = `${at}.sources[${i}]`;
     const kinds = Object.keys(source);
-    if (kinds.length === 0) errors.push(required(here, 'must specify a volume projection source'));
     for (const extra of kinds.slice(1))
       errors.push(forbiddenField(`${here}.${extra}`, 'may not specify more than 1 volume type'));
     errors.push(...validateProjection(source, here));
@@ -184,27 +176,28 @@ function validateProjection(source: VolumeProjection, at: string): FieldError[] 
   }
   if (downwardAPI !== undefined) errors.push(...validateDownward(downwardAPI, `${at}.downwardAPI`));
   if (serviceAccountToken !== undefined) {
-    const { expirationSeconds = 3600, path } = serviceAccountToken;
+    const { expirationSeconds, path } = serviceAccountToken;
     const here = `${at}.serviceAccountToken`;
-    if (expirationSeconds < TOKEN_SECONDS_MIN)
-      errors.push(
-        invalid(`${here}.expirationSeconds`, expirationSeconds, 'may not specify a duration less than 10 minutes'),
-      );
-    if (expirationSeconds > TOKEN_SECONDS_MAX)
-      errors.push(
-        invalid(`${here}.expirationSeconds`, expirationSeconds, 'may not specify a duration larger than 2^32 seconds'),
-      );
+    errors.push(...validateTokenSeconds(expirationSeconds, here));
     if (!path) errors.push(required(`${here}.path`));
     else errors.push(...validateFilePath(path, `${here}.path`));
   }
   return errors;
 }
 
+/** How long a token for a pod is to live. @param at path of the struct that has `expirationSeconds` */
+export function validateTokenSeconds(seconds: number | undefined, at: string): FieldError[] {
+  if (seconds === undefined || (seconds >= TOKEN_SECONDS_MIN && seconds <= TOKEN_SECONDS_MAX)) return [];
+  const bound = seconds < TOKEN_SECONDS_MIN ? 'less than 10 minutes' : 'larger than 2^32 seconds';
+  return [invalid(`${at}.expirationSeconds`, seconds, `may not specify a duration ${bound}`)];
+}
+
 /** Paths that a source writes, each with what upstream says of a double one: the source's name, or the path. */
-function filesOf({ secret, configMap, downwardAPI, serviceAccountToken }: VolumeProjection): [string, string][] {
+function filesOf({ secret, configMap, downwardAPI }: VolumeProjection): [string, string][] {
   const named = [secret, configMap].flatMap((source) =>
     (source?.items ?? []).map(({ path }): [string, string] => [path, source?.name ?? '']),
   );
-  const others = [...(downwardAPI?.items ?? []), ...(serviceAccountToken === undefined ? [] : [serviceAccountToken])];
-  return [...named, ...others.map(({ path }): [string, string] => [path, path])].filter(([path]) => path !== '');
+  return [...named, ...(downwardAPI?.items ?? []).map(({ path }): [string, string] => [path, path])].filter(
+    ([path]) => path !== '',
+  );
 }

@@ -1,5 +1,7 @@
+import type { CustomResourceDefinition } from '../custom/definition.ts';
 import type {
   CronJob,
+  CSIDriver,
   CSIStorageCapacity,
   Endpoints,
   Ingress,
@@ -12,6 +14,7 @@ import type {
   PodTemplate,
   PodTemplateSpec,
   RuntimeClass,
+  Secret,
   Service,
   ServiceAccount,
   StatefulSet,
@@ -24,12 +27,14 @@ import { labelDeprecation, termWarnings } from './node-labels.ts';
 import { podWarnings } from './pod-warnings.ts';
 import { serviceWarnings } from './service-warnings.ts';
 import { claimWarnings, pluginWarnings } from './volume-warnings.ts';
+import { unknownFormats } from '../custom/warnings.ts';
 
 const MOUNTABLE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
 const INGRESS_CLASS = 'kubernetes.io/ingress.class';
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 const OPTIONS_ANNOTATION = 'volume.beta.kubernetes.io/mount-options';
 const USE_CLASS = 'deprecated since v1.8; use "storageClassName" attribute instead';
+const FQDN_DEPRECATED = 'spec.addressType: FQDN endpoints are deprecated';
 const MANY_INDEXES =
   'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail';
 
@@ -71,6 +76,10 @@ const BY_RESOURCE: ReadonlyMap<string, Warnings> = new Map<string, Warnings>([
   ['cronjobs.batch', ofCronJob],
   ['services', (object) => serviceWarnings(object as Service)],
   ['endpoints', (object) => ofEndpoints(object as Endpoints)],
+  ['endpointslices.discovery.k8s.io', (object) => (object['addressType'] === 'FQDN' ? [FQDN_DEPRECATED] : [])],
+  ['secrets', (object) => ofSecret(object as Secret)],
+  ['csidrivers.storage.k8s.io', (object, old) => (old === null ? ofCsiDriver(object as unknown as CSIDriver) : [])],
+  ['customresourcedefinitions.apiextensions.k8s.io', ofDefinition],
   ['nodes', (object) => ofNode(object as Node)],
   ['serviceaccounts', ofServiceAccount],
   ['persistentvolumes', (object) => ofVolume(object as PersistentVolume)],
@@ -139,9 +148,31 @@ function ofEndpoints({ metadata, subsets = [] }: Endpoints): string[] {
   );
 }
 
+/** Whether certificate and key belong together shows when they are used. */
+function ofSecret({ type, data = {} }: Secret): string[] {
+  if (type !== 'kubernetes.io/tls') return [];
+  const lacksPem = (key: string): boolean => !atob(data[key] ?? '').includes('-----BEGIN ');
+  if (lacksPem('tls.crt')) return ['tls: failed to find any PEM data in certificate input'];
+  return lacksPem('tls.key') ? ['tls: failed to find any PEM data in key input'] : [];
+}
+
+function ofCsiDriver({ spec }: CSIDriver): string[] {
+  if (spec.tokenRequests === undefined || spec.serviceAccountTokenInSecrets !== undefined) return [];
+  return [
+    'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes',
+  ];
+}
+
+function ofDefinition(object: UnknownObject, old: UnknownObject | null): string[] {
+  if (!isNewSpec(object, old)) return [];
+  const formatsOf = (one: UnknownObject): Set<string> => unknownFormats(one as unknown as CustomResourceDefinition);
+  const known = old === null ? new Set() : formatsOf(old);
+  const added = [...formatsOf(object)].filter((format) => !known.has(format));
+  return added.map((format) => `unrecognized format ${JSON.stringify(format)}`);
+}
+
 function ofNode({ spec = {} }: Node): string[] {
   return [
-    ...(spec.configSource === undefined ? [] : ['spec.configSource: the feature is removed']),
     ...(spec.externalID ? ['spec.externalID: this field is deprecated, and is unused by Kubernetes'] : []),
     ...(spec.podCIDRs ?? []).flatMap((cidr, i) => networkWarning(cidr, `spec.podCIDRs[${i}]`)),
   ];
@@ -172,7 +203,8 @@ function ofVolume({ metadata, spec }: PersistentVolume): string[] {
   return [
     ...warnings,
     ...terms.flatMap((term, i) => termWarnings(term, `spec.nodeAffinity.required.nodeSelectorTerms[${i}]`)),
-    ...pluginWarnings(spec, 'spec'),
+    // Upstream is silent on these two in a PersistentVolume.
+    ...pluginWarnings(spec, 'spec').filter((text) => !/^spec\.(?:flocker|quobyte):/.test(text)),
   ];
 }
 

@@ -40,7 +40,7 @@ export function customStrategy(version: DefinitionVersion, schema: CustomSchema,
         ...validateEmbedded(object, schema.root),
         ...validateListTypes(object, schema.root),
       ];
-      return withRules(errors, () => schema.rules.validate(object).errors);
+      return withRules(errors, schema, () => schema.rules.validate(object).errors);
     },
     validateUpdate(object, old, { warn }) {
       const errors = [
@@ -49,7 +49,7 @@ export function customStrategy(version: DefinitionVersion, schema: CustomSchema,
         ...validateEmbedded(object, schema.root),
         ...listErrors(object, old, schema),
       ];
-      return withRules(errors, () => ruleErrors(object, old, schema, warn));
+      return withRules(errors, schema, () => ruleErrors(object, old, schema, warn));
     },
     selectableField(object, path) {
       const [found] = parseJsonPath(fields.get(path) ?? '')?.find(object) ?? [];
@@ -71,7 +71,7 @@ export function customStrategy(version: DefinitionVersion, schema: CustomSchema,
             ...(scale === undefined ? [] : validateReplicas(object, scale.statusReplicasPath)),
             ...listErrors(object, old, schema),
           ];
-          return withRules(errors, () => ruleErrors(object, old, schema, warn));
+          return withRules(errors, schema, () => ruleErrors(object, old, schema, warn));
         },
       },
     },
@@ -90,8 +90,12 @@ const UNCHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
 
 /** Adds what the schema's CEL rules say of an object that is sound enough for them. */
-function withRules(errors: readonly FieldError[], judge: () => readonly FieldError[]): readonly FieldError[] {
-  const isBlocked = errors.some(({ type }) => BLOCKING.has(type));
+function withRules(
+  errors: readonly FieldError[],
+  schema: CustomSchema,
+  judge: () => readonly FieldError[],
+): readonly FieldError[] {
+  const isBlocked = !schema.rules.isEmpty && errors.some(({ type }) => BLOCKING.has(type));
   return [...errors, ...(isBlocked ? [invalid('<nil>', null, UNCHECKED)] : judge())];
 }
 

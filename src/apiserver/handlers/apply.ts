@@ -1,3 +1,4 @@
+import type { Managed } from '../../api/apply/apply-config.ts';
 import { typeProblems } from '../../api/apply/check-type.ts';
 import { errorText } from '../../api/error-text.ts';
 import { forbiddenField, invalidObject } from '../../api/field-error.ts';
@@ -17,6 +18,7 @@ import { changeAndAnswer } from './write.ts';
 import { isTrue } from '../../api/query-flag.ts';
 import { parseJson } from '../../api/exact-json.ts';
 import { copyJson } from '../../api/copy-json.ts';
+import { isSameValue } from '../../api/apply/compare.ts';
 
 /** PATCH with a configuration that somebody applies (server-side apply, KEP-555); what is missing is made. */
 export async function handleApply(endpoint: Endpoint): Promise<void> {
@@ -28,13 +30,17 @@ export async function handleApply(endpoint: Endpoint): Promise<void> {
   const config = readConfig((await exchange.readBody()).toString('utf8'), expected, (text) => exchange.warn(text));
   const scope = writeScope(api.registry, request, query.get('fieldManager') ?? '');
   const isForced = isTrue(query.get('force'));
+  const hasNulls = endpoint.view.kind.isCustom === true && holdsNull({ ...config, metadata: {} });
   const change: Change = async (current) => {
     checkConfig(config, expected, endpoint);
     const live = managedOf(current);
     // A copy: the merged object shares its values, and is altered before a second attempt.
     const applied = await applyForKubectl(live, { ...scope, config: copyJson(config), isForced });
-    const { object, entries } = applied;
-    conform(object, expected);
+    const { entries } = applied;
+    const lenient = conform(hasNulls ? copyJson(applied.object) : applied.object, expected, false);
+    // Earlier releases dropped a null that a custom kind forbids: applying the same again stays possible.
+    const object =
+      hasNulls && !isRepeated(live, { object: lenient, entries }) ? conform(applied.object, expected, true) : lenient;
     setEntries(object, entries);
     return object;
   };
@@ -108,9 +114,22 @@ function typeText(apiVersion: string, kind: string): string {
   return `${group}/${version}, Kind=${kind}`;
 }
 
-function conform(object: UnknownObject, { schema }: Expected): void {
+function holdsNull(value: unknown): boolean {
+  return value === null || (typeof value === 'object' && Object.values(value).some(holdsNull));
+}
+
+/** Whether an apply leaves the object and its owners as they are. */
+function isRepeated(live: Managed, applied: Managed): boolean {
+  const fieldsOf = ({ entries }: Managed): Set<string> =>
+    new Set(entries.map(({ fieldsV1 }) => JSON.stringify(fieldsV1)));
+  const owned = fieldsOf(live);
+  return isSameValue(live.object, applied.object) && [...fieldsOf(applied)].every((fields) => owned.has(fields));
+}
+
+function conform(object: UnknownObject, { schema }: Expected, keepsNulls: boolean): UnknownObject {
   try {
-    schema.conform(object);
+    schema.conform(object, keepsNulls);
+    return object;
   } catch (error) {
     if (error instanceof TypeMismatch) throw new StatusError('Unknown', error.message, { cause: error });
     throw error;

@@ -12,6 +12,7 @@ import { cachedInProtobuf, inProtobuf, listInProtobuf } from './in-protobuf.ts';
 import { prettyJson } from './pretty-json.ts';
 import type { ResponseFormat } from './response-format.ts';
 import { yamlList } from './yaml-pieces.ts';
+import { parseJson } from '../../api/exact-json.ts';
 
 interface EncoderOptions {
   readonly view: KindView;
@@ -67,7 +68,7 @@ export class ObjectEncoder {
     const head = format.as === 'object' ? own : format.as === 'Table' ? this.#tableHead(metadata, true) : partial;
     const field = format.as === 'Table' ? 'rows' : 'items';
     if (format.encoding === 'yaml') {
-      const values = items.values().map((item): unknown => JSON.parse(this.#item(item).join('')));
+      const values = items.values().map((item): unknown => parseJson(this.#item(item).join('')));
       return bodyOf(yamlList(head, field, values), weight);
     }
     const pieces = this.#jsonList(head, field, items);

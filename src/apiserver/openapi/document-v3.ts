@@ -17,7 +17,7 @@ export function documentV3(kinds: readonly Kind[], definitions: Definitions): ob
       for (const { body, result } of operations)
         for (const definition of [body, result]) if (definition !== undefined) used.add(definition);
       paths[path] = {
-        parameters: parameters.map(parameterV3),
+        ...parametersV3(parameters),
         ...Object.fromEntries(operations.map((operation) => [operation.method, operationV3(operation)])),
       };
     }
@@ -52,12 +52,17 @@ function operationV3({ description, id, body, consumes, result, parameters, code
   return {
     description,
     operationId: id,
-    parameters: parameters.map(parameterV3),
+    ...parametersV3(parameters),
     ...requestBody,
     responses: { ...Object.fromEntries(responses), '401': { description: 'Unauthorized' } },
     'x-kubernetes-action': action,
     'x-kubernetes-group-version-kind': kind,
   };
+}
+
+/** An empty list is left out: it would not make the round trip through upstream's types. */
+function parametersV3(parameters: readonly Parameter[]): object {
+  return parameters.length === 0 ? {} : { parameters: parameters.map(parameterV3) };
 }
 
 function parameterV3({ name, in: where, type, description }: Parameter): object {

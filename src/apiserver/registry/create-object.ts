@@ -8,7 +8,7 @@ import { warningsOf } from '../../api/warnings/warnings-of.ts';
 import { admissionAttributes, strategyContext, type ObjectRequest, type RegistryCore } from './core.ts';
 import { trackFields } from './field-owners.ts';
 import { hasStatus, type KindView } from './kind-view.ts';
-import { ensureNamespace, fillMeta, generateName, metaOf } from './object-meta.ts';
+import { ensureNamespace, fillMeta, generateName, metaOf, dropRepeatedOwners, zeroObject } from './object-meta.ts';
 import { storeReserved } from './store-reserved.ts';
 import type { StrategyContext } from './strategy.ts';
 
@@ -50,6 +50,7 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
   if (metaOf(object).resourceVersion)
     throw new StatusError('Unknown', 'resourceVersion should not be set on objects to be created');
   fillMeta(object, view, context.nowMs);
+  dropRepeatedOwners(object, request.warn);
   view.kind.schema.applyDefaults(object);
   await trackFields(core, request, object, null);
   const attributes = admissionAttributes(core, request, 'CREATE', object, null);
@@ -66,11 +67,10 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
 }
 
 /** A new object of a built-in kind has the zero value as its status, one of a custom kind has none. */
-function resetStatus(object: UnknownObject, { kind }: KindView): void {
-  const blank: UnknownObject = {};
-  kind.schema.conform(blank);
-  if (blank['status'] === undefined) delete object['status'];
-  else object['status'] = blank['status'];
+function resetStatus(object: UnknownObject, view: KindView): void {
+  const { status } = zeroObject(view);
+  if (status === undefined) delete object['status'];
+  else object['status'] = status;
 }
 
 async function review(

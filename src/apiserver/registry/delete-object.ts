@@ -1,4 +1,4 @@
-import type { DeleteOptions, UnknownObject } from '../../api/objects.ts';
+import type { DeleteOptions, ObjectMeta, UnknownObject } from '../../api/objects.ts';
 import { conflict, notFound, StatusError } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
 import { parseStored } from '../storage/object-text.ts';
@@ -7,6 +7,7 @@ import { admissionAttributes, strategyContext, type ObjectRequest, type Registry
 import type { KindView } from './kind-view.ts';
 import { metaOf } from './object-meta.ts';
 import { logFailure } from './store-reserved.ts';
+import type { Strategy } from './strategy.ts';
 
 /** What a delete came to. */
 export interface DeleteOutcome {
@@ -88,7 +89,7 @@ function markDeletion(object: UnknownObject, options: DeleteOptions, view: KindV
   const graceSeconds = graceSecondsOf(object, options, view);
   // The time is for whoever ends the object, and says when it has: others may cut it short, and do nothing else.
   if (graceSeconds === null) return true;
-  const finalizers = finalizersAfter(meta.finalizers ?? [], options);
+  const finalizers = finalizersAfter(meta, options, view.strategy);
   const isRemovable = finalizers.length === 0 && (view.strategy.isRemovable?.(object) ?? true);
   if (isRemovable && graceSeconds === 0) return false;
   if (finalizers.length > 0) meta.finalizers = finalizers;
@@ -113,9 +114,13 @@ function graceSecondsOf(object: UnknownObject, options: DeleteOptions, { strateg
   return askedSeconds < 0 ? 1 : askedSeconds;
 }
 
-function finalizersAfter(current: readonly string[], options: DeleteOptions): string[] {
+function finalizersAfter(meta: ObjectMeta, options: DeleteOptions, strategy: Strategy): string[] {
+  const { finalizers: current = [], deletionTimestamp } = meta;
   const { propagationPolicy, orphanDependents } = options;
-  if (propagationPolicy === undefined && orphanDependents === undefined) return [...current];
+  if (propagationPolicy === undefined && orphanDependents === undefined) {
+    const isDecided = deletionTimestamp !== undefined || current.includes(ORPHAN) || current.includes(FOREGROUND);
+    return strategy.orphansByDefault === true && !isDecided ? [...current, ORPHAN] : [...current];
+  }
   const others = current.filter((finalizer) => finalizer !== ORPHAN && finalizer !== FOREGROUND);
   if (propagationPolicy === 'Orphan' || orphanDependents === true) return [...others, ORPHAN];
   if (propagationPolicy === 'Foreground') return [...others, FOREGROUND];

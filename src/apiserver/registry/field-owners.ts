@@ -7,7 +7,7 @@ import type { ObjectMeta, UnknownObject } from '../../api/objects.ts';
 import { rfc3339 } from '../../api/time.ts';
 import type { ObjectRequest, RegistryCore } from './core.ts';
 import { hasStatus, type KindView } from './kind-view.ts';
-import { metaOf } from './object-meta.ts';
+import { metaOf, zeroObject } from './object-meta.ts';
 
 /** An object apart from its `metadata.managedFields`. Entries of the store are as this server or an upstream one wrote them. */
 export function managedOf(object: UnknownObject): Managed {
@@ -43,7 +43,7 @@ export async function trackFields(
 ): Promise<void> {
   const { fieldManager, subresource } = request;
   if (fieldManager === null) return;
-  const live = managedOf(old ?? {});
+  const live = managedOf(old ?? zeroObject(request.view));
   const sent = subresource === '' ? metaOf(object).managedFields : undefined;
   const entries = sent === undefined || isSameValue(sent, live.entries) ? live.entries : entriesSent(sent, live);
   const now = managedOf(object).object;

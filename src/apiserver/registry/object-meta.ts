@@ -6,6 +6,7 @@ import { rfc3339 } from '../../api/time.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
 import { hasStatus, type KindView } from './kind-view.ts';
 import { isSameValue } from '../../api/apply/compare.ts';
+import { sortedKeys } from '../../api/yaml.ts';
 
 const SUFFIX_LENGTH = 5;
 /** A base longer than this is cut, so that the name fits 63 characters. */
@@ -23,6 +24,13 @@ export function metaOf(object: UnknownObject): ObjectMeta {
   return object.metadata;
 }
 
+/** The object of a kind in which nobody has set anything: Go's zero value for a built-in kind. */
+export function zeroObject({ kind }: KindView): UnknownObject {
+  const object: UnknownObject = {};
+  kind.schema.conform(object);
+  return object;
+}
+
 /** What the server fills in on create, whatever the client said (rest.FillObjectMetaSystemFields). */
 export function fillMeta(object: UnknownObject, view: KindView, nowMs: number): void {
   const meta = metaOf(object);
@@ -32,7 +40,17 @@ export function fillMeta(object: UnknownObject, view: KindView, nowMs: number): 
   delete meta.deletionGracePeriodSeconds;
   delete meta.selfLink;
   if (view.kind.hasGeneration === true) meta.generation = 1;
-  else delete meta.generation;
+}
+
+/** An owner that is named twice in the same way is named once, and the client is told. */
+export function dropRepeatedOwners(object: UnknownObject, warn: (text: string) => void): void {
+  const meta = metaOf(object);
+  const owners = meta.ownerReferences ?? [];
+  if (owners.length < 2) return;
+  const distinct = new Map(owners.map((owner) => [JSON.stringify(sortedKeys(owner)), owner]));
+  if (distinct.size === owners.length) return;
+  meta.ownerReferences = [...distinct.values()];
+  warn('.metadata.ownerReferences contains duplicate entries; API server dedups owner references');
 }
 
 /** The namespace of the path goes into the object; another one in it is an error. @throws StatusError BadRequest */

@@ -85,6 +85,8 @@ export interface Strategy extends UpdateRules {
   readonly keepsStatusOnCreate?: boolean;
   /** Whether DELETE answers with the object instead of a Status (pods, services, ...). */
   readonly returnsDeletedObject?: boolean;
+  /** Whether a delete that names no propagation policy leaves the dependents, as the oldest kinds do. */
+  readonly orphansByDefault?: boolean;
   /** Whether PUT on a name that is not there creates it. Default false. */
   readonly allowCreateOnUpdate?: boolean;
   /** Whether PUT without a resourceVersion overwrites. Default true; false: 'metadata.resourceVersion: must be specified for an update'. */

@@ -10,11 +10,12 @@ import { createObject } from './create-object.ts';
 import { keepTimes, trackFields } from './field-owners.ts';
 import { logFailure, storeReserved } from './store-reserved.ts';
 import { hasStatus, type KindView } from './kind-view.ts';
-import { carryMeta, countGeneration, ensureNamespace, metaOf } from './object-meta.ts';
+import { carryMeta, countGeneration, ensureNamespace, metaOf, dropRepeatedOwners } from './object-meta.ts';
 import type { Reservation, StrategyContext, UpdateRules } from './strategy.ts';
 import { viewRules } from './view-subresource.ts';
 import { decodedAnew, keepStoredForm } from './stored-form.ts';
 import { isSameValue } from '../../api/apply/compare.ts';
+import { withAmountsOf } from '../../api/schema/same-amounts.ts';
 
 /**
  * Makes the new object from the current one, of which it gets a copy of its own; may be called again after a conflict.
@@ -85,6 +86,7 @@ async function updateMissing(
   if (mayCreate === undefined) throw notFound(view.resource, name);
   const missing = await change({ apiVersion: view.apiVersion, kind: view.kind.kind, metadata: {} });
   if (missing === null) throw notFound(view.resource, name);
+  if (metaOf(missing).name !== name) checkIdentity(missing, {}, request);
   await mayCreate();
   return { object: await createMissing(core, request, missing), isCreated: true };
 }
@@ -137,8 +139,9 @@ async function plan(core: RegistryCore, request: ObjectRequest, current: StoredI
   // A custom object may be stored in another version than it would be now: that is a change.
   if (isSame) text = view.kind.isCustom === true ? await view.textOf(object, signal) : current.text;
   const isGone = isFinished(object, old, view);
-  if (isDryRun || (text === current.text && !isGone)) return { object };
+  if (text === current.text && !isGone) return { object };
   const reservation = await view.strategy.beginUpdate?.(object, old, context);
+  if (isDryRun) return { object };
   // What has been reserved (addresses, ports) is in the object only now.
   const written = reservation === undefined ? text : await view.textOf(object, signal);
   return { object, write: { current, isGone, text: written, reservation, context } };
@@ -166,20 +169,23 @@ async function prepare(
   core: RegistryCore,
   request: ObjectRequest,
   object: UnknownObject,
-  old: UnknownObject,
+  before: UnknownObject,
   context: StrategyContext,
 ): Promise<UnknownObject> {
   const { view, subresource, signal } = request;
   ensureNamespace(object, view, request.namespace);
-  metaOf(object).resourceVersion ||= metaOf(old).resourceVersion ?? '';
-  carryMeta(object, old);
+  metaOf(object).resourceVersion ||= metaOf(before).resourceVersion ?? '';
+  carryMeta(object, before);
+  dropRepeatedOwners(object, request.warn);
   view.kind.schema.applyDefaults(object);
-  await trackFields(core, request, object, old);
-  const attributes = admissionAttributes(core, request, 'UPDATE', object, old);
+  await trackFields(core, request, object, before);
+  const attributes = admissionAttributes(core, request, 'UPDATE', object, before);
   if (request.isAdmitted) {
     await core.admission.mutate(attributes, signal);
     view.kind.schema.applyDefaults(object);
   }
+  const isCompared = view.kind.isCustom !== true && subresource !== 'status';
+  const old = isCompared ? withAmountsOf(before, object, view.kind.definition) : before;
   const rules = rulesOf(view, subresource);
   if (subresource === '' && hasStatus(view)) copyField('status', old, object);
   if (subresource === 'status') keepAllButStatus(object, old);

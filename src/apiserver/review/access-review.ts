@@ -15,13 +15,18 @@ import type { AuthorizationAttributes, Authorizer, Decision } from '../authoriza
 import type { Authorization } from '../authorization/create-authorizer.ts';
 import type { Strategy } from '../registry/strategy.ts';
 import { userInfoOf } from './user-info.ts';
+import { rfc3339 } from '../../api/time.ts';
+import { validateEmptyMeta, validateReviewSelectors } from '../../api/validation/access-review.ts';
 
 type AccessSpec = Pick<SubjectAccessReviewSpec, 'resourceAttributes' | 'nonResourceAttributes'>;
 
 /** POST subjectaccessreviews: whether somebody may do something (pkg/registry/authorization). */
 export function subjectAccessReview(authorizer: Authorizer): Strategy {
   return {
-    validate: (object) => validateSubject((object as unknown as SubjectAccessReview).spec),
+    validate: (object) => [
+      ...validateSubject((object as unknown as SubjectAccessReview).spec),
+      ...validateEmptyMeta(object),
+    ],
     async review(object, { signal }) {
       const { spec } = object as unknown as SubjectAccessReview;
       const attributes = attributesOf(userOf(spec), spec);
@@ -35,7 +40,7 @@ export function localAccessReview(authorizer: Authorizer): Strategy {
   return {
     validate(object, { namespace }) {
       const { spec } = object as unknown as LocalSubjectAccessReview;
-      const errors = validateSubject(spec);
+      const errors = [...validateSubject(spec), ...validateEmptyMeta(object)];
       if (spec?.resourceAttributes !== undefined && spec.resourceAttributes.namespace !== namespace)
         errors.push(
           invalid(
@@ -59,7 +64,10 @@ export function localAccessReview(authorizer: Authorizer): Strategy {
 /** POST selfsubjectaccessreviews: `kubectl auth can-i`. */
 export function selfAccessReview(authorizer: Authorizer): Strategy {
   return {
-    validate: (object) => validateAccess((object as unknown as SelfSubjectAccessReview).spec),
+    validate: (object) => [
+      ...validateAccess((object as unknown as SelfSubjectAccessReview).spec),
+      ...validateEmptyMeta(object),
+    ],
     async review(object, { user, signal }) {
       const { spec } = object as unknown as SelfSubjectAccessReview;
       return { ...object, status: statusOf(await authorizer.authorize(attributesOf(user, spec), signal)) };
@@ -86,14 +94,19 @@ export function selfRulesReview(authorization: Pick<Authorization, 'rulesFor'>):
       const incomplete = gaps.length > 0;
       const evaluationError = gaps.length > 1 ? `[${gaps.join(', ')}]` : gaps[0];
       const status = { resourceRules, nonResourceRules, incomplete, ...(incomplete ? { evaluationError } : {}) };
-      return Promise.resolve({ ...object, status });
+      return Promise.resolve({ ...object, metadata: {}, spec: {}, status });
     },
   };
 }
 
 /** POST selfsubjectreviews: `kubectl auth whoami`. */
 export const selfSubjectReview: Strategy = {
-  review: (object: UnknownObject, { user }) => Promise.resolve({ ...object, status: { userInfo: userInfoOf(user) } }),
+  review: (object: UnknownObject, { user, nowMs }) =>
+    Promise.resolve({
+      ...object,
+      metadata: { creationTimestamp: rfc3339(nowMs) },
+      status: { userInfo: userInfoOf(user) },
+    }),
 };
 
 function validateSubject(spec: SubjectAccessReviewSpec | undefined): FieldError[] {
@@ -105,7 +118,7 @@ function validateSubject(spec: SubjectAccessReviewSpec | undefined): FieldError[
 
 function validateAccess(spec: AccessSpec | undefined): FieldError[] {
   const count = [spec?.resourceAttributes, spec?.nonResourceAttributes].filter((one) => one !== undefined).length;
-  if (count === 1) return [];
+  if (count === 1) return validateReviewSelectors(spec?.resourceAttributes);
   const why =
     count === 0
       ? 'exactly one of nonResourceAttributes or resourceAttributes must be specified'

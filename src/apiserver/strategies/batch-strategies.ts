@@ -7,6 +7,7 @@ const UID_LABEL = 'batch.kubernetes.io/controller-uid';
 
 /** Jobs (pkg/registry/batch/job). A Job's pods are told from all others by its uid, unless its user selects them. */
 export const jobStrategy: Strategy = {
+  orphansByDefault: true,
   prepareForCreate(object) {
     const { metadata = {}, spec } = object as Job;
     if (spec?.template === undefined) return;

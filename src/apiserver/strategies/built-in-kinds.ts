@@ -1,6 +1,6 @@
 import { columnsOf } from '../../api/kinds/columns/columns-of.ts';
 import { KindTable } from '../../api/kinds/kind-table.ts';
-import { apiVersionOf, qualifiedKind, qualifiedResource, type Kind } from '../../api/kinds/kind.ts';
+import { apiVersionOf, qualifiedKind, qualifiedResource, type Kind, type Column } from '../../api/kinds/kind.ts';
 import { KINDS } from '../../api/kinds/rows.ts';
 import { BuiltInSchema } from '../../api/schema/built-in-schema.ts';
 import { autoscalerConversion } from '../registry/autoscaler-conversion.ts';
@@ -13,6 +13,8 @@ const CONVERSIONS: ReadonlyMap<string, Conversion> = new Map([
   ['autoscaling/v1/horizontalpodautoscalers', autoscalerConversion],
   ['events.k8s.io/v1/events', eventConversion],
 ]);
+
+const ENDPOINTS_DEPRECATED = 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice';
 
 const GENERIC: Strategy = {};
 
@@ -31,7 +33,13 @@ export function builtInKind(row: Kind, strategy = GENERIC): ServedKind {
     ...row,
     schema: new BuiltInSchema(row.definition, qualifiedKind(row)),
     strategy,
-    columns: columnsOf(row),
+    ...(row.kind === 'Endpoints' ? { warning: ENDPOINTS_DEPRECATED } : {}),
+    // The cells of an autoscaler are made from its stored form, in which the metrics are fields.
+    columns: conversion === autoscalerConversion ? columnsOf(row).map(ofStoredAutoscaler) : columnsOf(row),
     ...(conversion === undefined ? {} : { conversion }),
   };
+}
+
+function ofStoredAutoscaler(column: Column): Column {
+  return { ...column, cell: (object, nowMs) => column.cell(autoscalerConversion.toStored(object), nowMs) };
 }

@@ -5,12 +5,14 @@ import {
   validateCertificateRequestUpdate,
 } from '../../api/validation/certificate-request.ts';
 import type { Strategy } from '../registry/strategy.ts';
+import { pathSegmentName } from '../../api/validation/names.ts';
 
 type Request = CertificateSigningRequest;
 type Condition = NonNullable<NonNullable<Request['status']>['conditions']>[number];
 
 /** Who asks is taken from the request, never from the object (pkg/registry/certificates/certificates). */
 export const certificateRequestStrategy: Strategy = {
+  validateName: (name) => pathSegmentName(name),
   prepareForCreate(object, { user }) {
     const request = object as unknown as Request;
     const extra = Object.fromEntries(Object.entries(user.extra).map(([key, values]) => [key, [...values]]));

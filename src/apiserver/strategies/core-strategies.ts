@@ -8,6 +8,7 @@ import type {
   Lease,
   Node,
   Secret,
+  ServiceAccount,
 } from '../../api/objects.ts';
 import {
   validateConfigMap,
@@ -39,6 +40,16 @@ export const configMapStrategy: Strategy = {
 export const secretStrategy: Strategy = {
   validate: (object) => validateSecret(object as Secret),
   validateUpdate: (object, old) => validateSecretUpdate(object as Secret, old as Secret),
+};
+
+/** A ServiceAccount refers to its Secrets by name alone. */
+export const serviceAccountStrategy: Strategy = {
+  returnsDeletedObject: true,
+  canonicalize(object) {
+    const account = object as ServiceAccount;
+    if (account.secrets !== undefined)
+      account.secrets = account.secrets.map(({ name }) => (name === undefined ? {} : { name }));
+  },
 };
 
 /** A kubelet registers its Node with its status. */
@@ -82,7 +93,8 @@ export const eventStrategy: Strategy = {
     const stored = storedForm(object);
     return [...validateEvent(stored), ...(isNew ? validateNewEvent(stored) : [])];
   },
-  validateUpdate: (object, old) => validateEventUpdate(storedForm(object), storedForm(old)),
+  validateUpdate: (object, old) =>
+    object.apiVersion === 'v1' ? [] : validateEventUpdate(storedForm(object), storedForm(old)),
   selectableField(object, path) {
     if (path !== 'source') return undefined;
     const { source, reportingComponent } = object as unknown as CoreEvent;

@@ -1,15 +1,22 @@
 import { forbiddenField, invalidObject } from '../../api/field-error.ts';
-import type { DeviceClass, Namespace, ResourceClaim, ResourceClaimTemplate, ResourceSlice } from '../../api/objects.ts';
+import type {
+  DeviceClass,
+  Namespace,
+  ResourceClaim,
+  ResourceClaimTemplate,
+  ResourceSlice,
+  UnknownObject,
+} from '../../api/objects.ts';
 import {
   adminAccessIn,
   validateClaimOfDevices,
   validateClaimOfDevicesStatus,
   validateDeviceClass,
-  validateResourceSlice,
-  validateResourceSliceUpdate,
 } from '../../api/validation/devices.ts';
-import { immutable } from '../../api/validation/object-meta.ts';
+import { immutable, validateTemplateMeta } from '../../api/validation/object-meta.ts';
 import type { Strategy, StrategyContext } from '../registry/strategy.ts';
+import { validateResourceSlice, validateResourceSliceUpdate } from '../../api/validation/resource-slice.ts';
+import { rfc3339 } from '../../api/time.ts';
 
 const ADMIN_ACCESS = 'resource.kubernetes.io/admin-access';
 
@@ -44,7 +51,10 @@ export const resourceClaimStrategy: Strategy = {
 export const resourceClaimTemplateStrategy: Strategy = {
   prepareForCreate: async (object, context) =>
     checkAdminAccess(adminAccessIn((object as unknown as ResourceClaimTemplate).spec.spec, 'spec.spec'), context),
-  validate: (object) => validateClaimOfDevices((object as unknown as ResourceClaimTemplate).spec.spec, 'spec.spec'),
+  validate(object) {
+    const { metadata, spec } = (object as unknown as ResourceClaimTemplate).spec;
+    return [...validateTemplateMeta(metadata, 'spec.metadata'), ...validateClaimOfDevices(spec, 'spec.spec')];
+  },
   validateUpdate: (object, old) =>
     immutable(
       'spec',
@@ -60,7 +70,14 @@ export const deviceClassStrategy: Strategy = {
 
 /** ResourceSlices, which drivers write. */
 export const resourceSliceStrategy: Strategy = {
+  prepareForCreate: dateTaints,
+  prepareForUpdate: (object, _old, context) => dateTaints(object, context),
   validate: (object) => validateResourceSlice(object as unknown as ResourceSlice),
   validateUpdate: (object, old) =>
     validateResourceSliceUpdate(object as unknown as ResourceSlice, old as unknown as ResourceSlice),
 };
+
+function dateTaints(object: UnknownObject, { nowMs }: StrategyContext): void {
+  for (const { taints = [] } of (object as unknown as ResourceSlice).spec.devices ?? [])
+    for (const taint of taints) taint.timeAdded ??= rfc3339(nowMs);
+}

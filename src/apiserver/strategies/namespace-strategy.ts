@@ -1,6 +1,6 @@
-import type { Namespace } from '../../api/objects.ts';
+import type { Namespace, UnknownObject } from '../../api/objects.ts';
 import { defaultNamespace } from '../../api/defaults/default-core.ts';
-import { required, invalid } from '../../api/field-error.ts';
+import { required, invalid, type FieldError } from '../../api/field-error.ts';
 import { dns1123Label, qualifiedName } from '../../api/validation/names.ts';
 import type { Strategy } from '../registry/strategy.ts';
 
@@ -21,6 +21,7 @@ export const namespaceStrategy: Strategy = {
     defaultNamespace(namespace); // its name may have been generated since
     namespace.status.phase = 'Active';
   },
+  validateNew: validateFinalizers,
   prepareForUpdate(object, old) {
     const [namespace, before] = [object as Namespace, old as Namespace];
     if (before.spec === undefined) delete namespace.spec;
@@ -38,19 +39,18 @@ export const namespaceStrategy: Strategy = {
       prepareForUpdate(object, old) {
         object['status'] = structuredClone(old['status']);
       },
-      validateUpdate: (object) =>
-        ((object as Namespace).spec?.finalizers ?? []).flatMap((finalizer, i) => {
-          if (finalizer === '') return [required(`spec.finalizers[${i}]`)];
-          const wrong = qualifiedName(finalizer).map((why) => invalid('spec.finalizers', finalizer, why));
-          if (wrong.length > 0 || finalizer.includes('/') || finalizer === FINALIZER) return wrong;
-          return [
-            invalid(
-              'spec.finalizers',
-              finalizer,
-              'name is neither a standard finalizer name nor is it fully qualified',
-            ),
-          ];
-        }),
+      validateUpdate: validateFinalizers,
     },
   },
 };
+
+function validateFinalizers(object: UnknownObject): FieldError[] {
+  return ((object as Namespace).spec?.finalizers ?? []).flatMap((finalizer, i) => {
+    if (finalizer === '') return [required(`spec.finalizers[${i}]`)];
+    const wrong = qualifiedName(finalizer).map((why) => invalid('spec.finalizers', finalizer, why));
+    if (wrong.length > 0 || finalizer.includes('/') || finalizer === FINALIZER) return wrong;
+    return [
+      invalid('spec.finalizers', finalizer, 'name is neither a standard finalizer name nor is it fully qualified'),
+    ];
+  });
+}

@@ -15,6 +15,9 @@ export interface ServiceAllocators {
   readonly ports: NodePortAllocator;
 }
 
+/** The first node port that a dry run shows, as upstream's does: it lies outside the usual range. */
+const DRY_RUN_PORT = 32_769;
+
 /** This signal never aborts: addresses are given back even when the client has gone. */
 const NEVER_ABORTED = new AbortController().signal;
 
@@ -91,6 +94,9 @@ async function allocateAddress(service: Service, before: ServiceSpec, allocation
   if (context.isDryRun) {
     if (wanted !== '' && !(await addresses.isFree(wanted, context.signal)))
       throw refused(service, wanted, 'provided IP is already allocated');
+    // As upstream, a dry run shows the range's own address, which no Service ever gets.
+    spec.clusterIP = wanted || (ranges[0] ?? allocators.range).at(0);
+    spec.clusterIPs = [spec.clusterIP];
     return;
   }
   const taken = wanted === '' ? await addresses.takeAny(ranges, holder, context.signal) : wanted;
@@ -158,10 +164,12 @@ async function allocatePorts(service: Service, before: ServiceSpec, allocation: 
   const groups = groupByPort(open);
   const needsCheck = needsHealthCheckPort(spec) && !spec.healthCheckNodePort;
   if (wanted.length + groups.length === 0 && !needsCheck) return;
-  if (context.isDryRun) return;
-  const taken = await ports.take(wanted, groups.length + (needsCheck ? 1 : 0), context.signal);
+  const count = groups.length + (needsCheck ? 1 : 0);
+  const taken = context.isDryRun
+    ? Array.from({ length: count }, (_, i) => DRY_RUN_PORT + i)
+    : await ports.take(wanted, count, context.signal);
   if ('taken' in taken) throw refusedPort(service, taken.taken, 'provided port is already allocated');
-  undo.push(() => ports.release([...wanted, ...taken], NEVER_ABORTED));
+  if (!context.isDryRun) undo.push(() => ports.release([...wanted, ...taken], NEVER_ABORTED));
   for (const [i, group] of groups.entries()) {
     for (const port of group) port.nodePort = taken[i] ?? 0;
   }

@@ -22,6 +22,7 @@ import {
   leaseStrategy,
   nodeStrategy,
   secretStrategy,
+  serviceAccountStrategy,
 } from './core-strategies.ts';
 import {
   deviceClassStrategy,
@@ -57,7 +58,7 @@ import {
 } from './server-strategies.ts';
 import type { ServiceAllocators } from './service-allocation.ts';
 import { serviceStrategy } from './service-strategy.ts';
-import { claimStrategy, persistentVolumeStrategy, storageClassStrategy } from './storage-strategies.ts';
+import { claimStrategy, persistentVolumeStrategy, storageClassStrategy, CSI_STRATEGIES } from './storage-strategies.ts';
 import { tokenSubresource } from './token-request.ts';
 import {
   controllerRevisionStrategy,
@@ -102,10 +103,7 @@ export function createStrategies(parts: StrategyParts): ReadonlyMap<string, Stra
     ['secrets', secretStrategy],
     [
       'serviceaccounts',
-      {
-        returnsDeletedObject: true,
-        subresources: { token: tokenSubresource({ signer, audiences }) },
-      },
+      { ...serviceAccountStrategy, subresources: { token: tokenSubresource({ signer, audiences }) } },
     ],
     ['services', serviceStrategy(allocators)],
     ['controllerrevisions.apps', controllerRevisionStrategy],
@@ -125,6 +123,7 @@ export function createStrategies(parts: StrategyParts): ReadonlyMap<string, Stra
     ['leases.coordination.k8s.io', leaseStrategy],
     ['endpointslices.discovery.k8s.io', endpointSliceStrategy],
     ['storageclasses.storage.k8s.io', storageClassStrategy],
+    ...Object.entries(CSI_STRATEGIES).map(([plural, strategy]) => [`${plural}.storage.k8s.io`, strategy] as const),
     ['storageversionmigrations.storagemigration.k8s.io', storageMigrationStrategy],
     ['flowschemas.flowcontrol.apiserver.k8s.io', flowSchemaStrategy],
     ['prioritylevelconfigurations.flowcontrol.apiserver.k8s.io', priorityLevelStrategy],

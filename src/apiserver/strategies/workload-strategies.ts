@@ -23,6 +23,7 @@ import {
 } from '../../api/validation/workload.ts';
 import type { Strategy } from '../registry/strategy.ts';
 import { scaleSubresource } from './scale.ts';
+import { isFields } from '../../api/patch/safe-keys.ts';
 
 const COUNTS = ['replicas', 'readyReplicas', 'availableReplicas', 'observedGeneration'];
 
@@ -68,7 +69,8 @@ export const replicaSetStrategy: Strategy = {
 /** ControllerRevisions: history does not change, only its numbering (pkg/registry/apps/controllerrevision). */
 export const controllerRevisionStrategy: Strategy = {
   validate(object) {
-    const { revision = 0 } = object as Partial<ControllerRevision>;
+    const { revision = 0, data } = object as Partial<ControllerRevision>;
+    if (!isFields(data)) return [required('data', 'data is mandatory')];
     return revision < 0 ? [invalid('revision', revision, 'must be greater than or equal to 0')] : [];
   },
   validateUpdate: (object, old) => immutable('data', object['data'], old['data']),
@@ -133,6 +135,7 @@ function countTemplates(daemonSet: DaemonSet, count: number): void {
 
 /** ReplicationControllers (pkg/registry/core/replicationcontroller). */
 export const replicationControllerStrategy: Strategy = {
+  orphansByDefault: true,
   validate: (object) => validateReplicationController(object as ReplicationController),
   subresources: {
     scale: scaleSubresource,

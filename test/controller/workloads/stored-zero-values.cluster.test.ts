@@ -1,15 +1,13 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { definitionOf } from '../../../src/api/kinds/definition-name.ts';
-import { splitApiVersion } from '../../../src/api/kinds/kind-table.ts';
 import type { UnknownObject } from '../../../src/api/objects.ts';
-import { builtInEncoder } from '../../../src/api/schema/load.ts';
 import { textOrder } from '../../../src/api/text-order.ts';
 import { controllerRevisions, deployments, pods, replicaSets } from '../../../src/client/resources.ts';
 import { EtcdClient } from '../../../src/store/client/etcd-client.ts';
 import { call } from '../../apiserver/http-client.ts';
 import { startFakeEtcd } from '../../fake/etcd.ts';
 import { startRealCluster, until } from '../real-cluster.ts';
+import { inProtobuf } from '../../../src/apiserver/negotiation/in-protobuf.ts';
 
 /**
  * By the store's keys: workloads, their sets, revisions and pods as release 1a0173e wrote them. They hold `hostNetwork: false`
@@ -29,11 +27,8 @@ function pathOf({ apiVersion = '', kind = '', metadata }: UnknownObject): string
 
 /** The object with one more label, as client-go sends it. */
 function labelledByGo(object: UnknownObject): Buffer {
-  const [group, version] = splitApiVersion(object.apiVersion ?? '');
   const { resourceVersion: _any, ...rest } = object.metadata ?? {};
-  const metadata = { ...rest, labels: { ...rest.labels, seen: 'yes' } };
-  const definition = definitionOf({ group, version, kind: object.kind ?? '' });
-  return Buffer.from(builtInEncoder().encode(definition, { ...object, metadata }) ?? []);
+  return inProtobuf({ ...object, metadata: { ...rest, labels: { ...rest.labels, seen: 'yes' } } });
 }
 
 void t.test('objects that an earlier release stored with zero values do not seem changed', LONG, async (t) => {

@@ -1,6 +1,6 @@
 import type { PodDisruptionBudget, PriorityClass, ResourceQuota } from '../../objects.ts';
 import type { Column } from '../kind.ts';
-import { AGE, column, NAME, wide } from './column.ts';
+import { AGE, column, NAME } from './column.ts';
 
 export const DISRUPTION_BUDGET_COLUMNS: readonly Column[] = [
   NAME,
@@ -29,7 +29,7 @@ export const PRIORITY_CLASS_COLUMNS: readonly Column[] = [
     'boolean',
   ),
   AGE,
-  wide<PriorityClass>(
+  column<PriorityClass>(
     'PreemptionPolicy',
     'Whether its pods may push others out.',
     ({ preemptionPolicy }) => preemptionPolicy ?? '',

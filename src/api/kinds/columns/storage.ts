@@ -78,8 +78,11 @@ export const STORAGE_CLASS_COLUMNS: readonly Column[] = [
   column<StorageClass>('Provisioner', 'Who makes its volumes.', ({ provisioner }) => provisioner ?? ''),
   column<StorageClass>('ReclaimPolicy', 'What becomes of them.', ({ reclaimPolicy }) => reclaimPolicy ?? 'Delete'),
   column<StorageClass>('VolumeBindingMode', 'When.', ({ volumeBindingMode }) => volumeBindingMode ?? 'Immediate'),
-  column<StorageClass>('AllowVolumeExpansion', 'Whether they may grow.', ({ allowVolumeExpansion }) =>
-    String(allowVolumeExpansion ?? false),
+  column<StorageClass>(
+    'AllowVolumeExpansion',
+    'Whether they may grow.',
+    ({ allowVolumeExpansion }) => allowVolumeExpansion ?? false,
+    'boolean',
   ),
   AGE,
 ];
