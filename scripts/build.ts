@@ -1,6 +1,7 @@
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
+import { buildPage } from './build-page.ts';
 import { notices, packagesOf } from './notices.ts';
 
 /**
@@ -15,6 +16,9 @@ const CHECKOUT = join(import.meta.dirname, '..');
 const DATA = {
   'src/api/schema/definitions.json': 'src/definitions.json',
   'src/api/protobuf/field-numbers.json': 'protobuf/field-numbers.json',
+  // The native part of node-pty, which looks for it beside its code.
+  'node_modules/node-pty/prebuilds/linux-arm64': 'src/prebuilds/linux-arm64',
+  'node_modules/node-pty/prebuilds/linux-x64': 'src/prebuilds/linux-x64',
 } as const;
 /** What the definitions are made from. */
 const DATA_PACKAGES = ['@kubernetes-models/apimachinery', '@kubernetes/client-node', 'kubernetes-models'];
@@ -37,12 +41,14 @@ const { metafile } = await build({
   charset: 'ascii',
   legalComments: 'none',
   banner: { js: REQUIRE },
+  define: { __dirname: 'import.meta.dirname' },
   metafile: true,
   logLevel: 'warning',
 });
 for (const file of globSync(join(out, '*.js'))) writeFileSync(file, asciiOf(readFileSync(file, 'utf8')));
-for (const [from, to] of Object.entries(DATA)) cpSync(join(CHECKOUT, from), join(folder, to));
-const packages = [...packagesOf(Object.keys(metafile.inputs)), ...DATA_PACKAGES.map((name) => `node_modules/${name}`)];
+for (const [from, to] of Object.entries(DATA)) cpSync(join(CHECKOUT, from), join(folder, to), { recursive: true });
+const inputs = [...Object.keys(metafile.inputs), ...(await buildPage(join(out, 'page')))];
+const packages = [...packagesOf(inputs), ...DATA_PACKAGES.map((name) => `node_modules/${name}`)];
 writeFileSync(join(folder, 'NOTICES'), notices(packages.map((path) => join(CHECKOUT, path))));
 
 /**

@@ -33,6 +33,7 @@ case ${1:-} in
   need="$need
 conntrack:conntrack
 faketime:faketime
+chromium:chromium
 mcopy:mtools
 containerd:containerd
 runc:runc

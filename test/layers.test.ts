@@ -45,9 +45,10 @@ const LAYERS: Record<string, readonly string[]> = {
   health: ON_BOARD,
   bootstrap: [...ON_BOARD, 'pki', 'store'],
   shelf: [...ON_BOARD, 'pki', 'images', 'bootstrap', 'provisioner', 'health'],
-  board: [...ON_BOARD, ...PARTS, 'pki', 'store', 'bootstrap', 'shelf'],
+  dashboard: [...GROUND, 'client', 'wire', 'health', 'shelf'],
+  board: [...ON_BOARD, ...PARTS, 'dashboard', 'pki', 'store', 'bootstrap', 'shelf'],
   rack: ['process', 'host', 'images'],
-  cli: [...ON_BOARD, ...PARTS, 'pki', 'store', 'bootstrap', 'shelf', 'board', 'rack'],
+  cli: [...ON_BOARD, ...PARTS, 'pki', 'store', 'bootstrap', 'shelf', 'dashboard', 'board', 'rack'],
 };
 /** Folders that start the store; all others know its client alone. */
 const STORE_OWNERS = ['store', 'board', 'cli'];
@@ -74,6 +75,7 @@ const PURE = [
   'provisioner/choose-disk.ts',
   'health/health-rules.ts',
   'shelf/status/*.ts',
+  'dashboard/{tiles,history/marks,history/day-record,server/gateway-rules}.ts',
   'network/{cni-config,masquerade-table,pod-routes}.ts',
   'network/load-balancer/{address-table,holder-plan}.ts',
   'ingress/{haproxy-config,route-options,route-plan}.ts',
@@ -89,8 +91,8 @@ const PURE_EXCEPT = [
 ];
 const IMPURE = /from 'node:(?!assert|buffer|util')|Date\.now|Math\.random|setTimeout|process\./;
 
-/** Libraries that more than one file may know: the command line is spread over the commands. */
-const LIBRARIES_OF_MANY = ['commander'];
+/** Libraries that more than one file may know: the command line is spread over the commands, the page over its views. */
+const LIBRARIES_OF_MANY = ['commander', 'preact'];
 
 void t.test('the table knows each folder of src/, and no other', (t) => {
   const folders = globSync('src/*/*').map((path) => path.split('/')[1] ?? '');
@@ -99,7 +101,7 @@ void t.test('the table knows each folder of src/, and no other', (t) => {
 });
 
 void t.test('src/ imports only downwards', (t) => {
-  for (const file of globSync('src/*/**/*.ts')) {
+  for (const file of globSync('src/*/**/*.{ts,tsx}')) {
     const layer = file.split('/')[1] ?? '';
     for (const [, path = ''] of readFileSync(file, 'utf8').matchAll(/(?:from |import ?\(?)'(\.\.\/[^']+)'/g)) {
       const target = join(dirname(file), path).split('/')[1] ?? '';
@@ -124,6 +126,18 @@ void t.test('what only decides touches nothing', (t) => {
     t.ok(files.length > 0, `${pattern} names files that exist`);
     for (const file of files) t.notMatch(readFileSync(file, 'utf8'), IMPURE, `${file} is pure`);
   }
+  t.end();
+});
+
+void t.test("the browser's code imports nothing of Node, however indirectly", (t) => {
+  const files = new Set(globSync('src/dashboard/browser/**/*.{ts,tsx}'));
+  for (const file of files) {
+    const text = readFileSync(file, 'utf8');
+    t.notMatch(text, /^import (?!type)[^;]*'node:/m, `${file}, which the page bundles`);
+    for (const [, path = ''] of text.matchAll(/^import (?!type)[^;]*'(\.[^']+)';/gm))
+      files.add(join(dirname(file), path));
+  }
+  t.ok(files.has('src/shelf/status/shelf-status.ts'));
   t.end();
 });
 

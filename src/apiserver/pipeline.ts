@@ -184,10 +184,9 @@ function setHeaders({ headers, response }: Exchange): void {
 }
 
 /** Watches and streams have no time limit and do not count as being worked on. */
-function isLongRunning({ isResourceRequest, verb, subresource }: RequestInfo): boolean {
-  return (
-    isResourceRequest && (verb === 'watch' || ['attach', 'exec', 'log', 'portforward', 'proxy'].includes(subresource))
-  );
+function isLongRunning(info: RequestInfo): boolean {
+  const { isResourceRequest, verb } = info;
+  return isResourceRequest && (verb === 'watch' || isStream({ info }));
 }
 
 /** `?timeout=30s` may shorten the limit. @throws StatusError BadRequest */

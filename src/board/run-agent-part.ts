@@ -26,6 +26,7 @@ import { runNetwork } from '../network/run-network.ts';
 import { runProvisioner } from '../provisioner/run-provisioner.ts';
 import { runProxy } from '../proxy/run-proxy.ts';
 import { type Board, STORE_STATUS_URL } from './board.ts';
+import { consoleAudit } from './console-audit.ts';
 import { nodeClient, openApiServers } from './node-client.ts';
 import { protectServices } from './protect-services.ts';
 import { addressWatch } from './watch-address.ts';
@@ -173,6 +174,7 @@ async function kubelet({ board, client, parts, metrics }: KubeletNeeds, signal: 
         certFile: serving.cert,
         keyFile: serving.key,
         clientCaFile: join(files.pki, 'ca.crt'),
+        consoleAudit: config.console ? consoleAudit(board, client) : undefined,
         moreMetrics: async () =>
           `${await metrics.registry.metrics()}\n${config.role === 'control' ? await readStoreState(`${STORE_STATUS_URL}/metrics`) : ''}`,
       },

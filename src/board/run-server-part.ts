@@ -32,6 +32,7 @@ import { parseServerFlags } from './flags/api-server-flags.ts';
 import { API_PORT, type Board, serverIdentity } from './board.ts';
 import { localClient } from './local-client.ts';
 import { HEALTH_PATHS, runPartServer } from './part-server.ts';
+import { runPage } from './run-page.ts';
 import { addressWatch } from './watch-address.ts';
 import { userAgent } from '../api/version.ts';
 
@@ -74,6 +75,7 @@ async function serve(board: Board, keys: ControlKeys, member: StoreMember, signa
     { run: async (stop) => scheduler(board, names, metrics.scheduler, stop) },
     { run: async (stop) => controllers(board, { ...names, keys, metrics: metrics.controllers }, stop) },
     { run: async (stop) => publish(board, keys, stop) },
+    ...(board.config.page ? [{ run: async (stop: AbortSignal) => runPage(board, stop) }] : []),
     { run: async (stop) => announce(board, keys, stop) },
     { run: async (stop) => networkSettings(board, stop) },
     { run: async (stop) => ingress(board, names.identity, stop) },

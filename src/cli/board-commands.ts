@@ -52,7 +52,7 @@ async function initBoard(files: BoardFiles): Promise<void> {
 }
 
 /** Where others than this board reach the API. */
-async function apiUrl(files: BoardFiles): Promise<string> {
+export async function apiUrl(files: BoardFiles): Promise<string> {
   const { apiAddress, nodeAddress, interfaceName } = await loadBoardConfig(files.config);
   const address = apiAddress ?? nodeAddress ?? (await findOwnAddress(interfaceName))?.address;
   return address === undefined ? LOCAL_API : `https://${address}:${API_PORT}`;

@@ -1,12 +1,15 @@
 import { Command } from 'commander';
 import { registerBoardCommands } from './board-commands.ts';
 import { registerClaimCommands } from './claim-commands.ts';
+import { boardGroup } from './board-group.ts';
+import { registerConsoleCommand } from './console-command.ts';
 import { registerDoctorCommand } from './doctor-command.ts';
 import { registerEncryptionCommands } from './encryption-commands.ts';
 import { registerDrainCommands } from './drain-command.ts';
 import { registerFlashCommand } from './flash-command.ts';
 import { registerHardwareCommand } from './hardware-command.ts';
 import { registerImageCommand } from './image-command.ts';
+import { registerPageCommands } from './page-commands.ts';
 import { registerRackCommands } from './rack-commands.ts';
 import { registerInventoryCommand } from './inventory-command.ts';
 import { registerStatusCommand } from './status-command.ts';
@@ -27,6 +30,8 @@ export function commandLine(): Command {
   registerFlashCommand(program);
   registerInventoryCommand(program);
   registerStatusCommand(program);
+  registerPageCommands(program);
+  registerConsoleCommand(boardGroup(program));
   registerDoctorCommand(program);
   registerHardwareCommand(program);
   registerClaimCommands(program);

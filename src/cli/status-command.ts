@@ -3,15 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { StatusError } from '../api/status.ts';
 import type { ClientConfig } from '../client/credentials.ts';
-import { readShelf } from '../shelf/status/read-shelf.ts';
+import { readForecast, readShelf } from '../shelf/status/read-shelf.ts';
 import { shelfStatus } from '../shelf/status/shelf-status.ts';
 import { print, printableError } from './print.ts';
-import { statusText } from './status-text.ts';
+import { forecastJson, forecastText, statusText } from './status-text.ts';
 import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.ts';
 
 interface Flags extends ClusterFlags {
   readonly json?: true;
   readonly watch?: true;
+  readonly ifLost?: string;
 }
 
 const WATCH_EVERY_MS = 2000;
@@ -23,10 +24,16 @@ export function registerStatusCommand(program: Command): void {
     .description('the shelf at a glance: boards, who holds which address, what is wrong and what to do')
     .option('--json', 'print it for programs')
     .option('-w, --watch', 'print it again whenever it changes, until Ctrl-C')
+    .option('--if-lost <board>', "say what would happen if this board's plug were pulled now")
     .action(async (flags: Flags) =>
       withCluster(flags, 'status', async (client, config) => {
         const look = async (): Promise<string> => {
-          const status = shelfStatus(await readShelf(client, await kubeconfigEnd(config)));
+          const shelf = await readShelf(client, await kubeconfigEnd(config));
+          if (flags.ifLost !== undefined) {
+            const forecast = await readForecast(client, shelf, flags.ifLost);
+            return flags.json ? forecastJson(forecast) : forecastText(forecast);
+          }
+          const status = shelfStatus(shelf);
           return flags.json ? JSON.stringify(status, null, 2) : statusText(status);
         };
         return flags.watch ? watch(look, flags) : print(await look());

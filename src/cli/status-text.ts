@@ -1,3 +1,4 @@
+import type { Forecast } from '../shelf/status/if-lost.ts';
 import type { BoardStatus, ShelfStatus } from '../shelf/status/shelf-status.ts';
 import { printable } from './print.ts';
 import { table } from './table.ts';
@@ -13,6 +14,20 @@ export function statusText({ boards, addresses, problems }: ShelfStatus): string
   );
   parts.push(lines.length === 0 ? 'All is well.' : `What is wrong, and what to do:\n${lines.join('\n')}`);
   return parts.join('\n\n');
+}
+
+/** The text of `bramble status --if-lost`. */
+export function forecastText({ summary, notes, apps }: Forecast): string {
+  const lines = apps.flatMap(({ app, fate, text, next }) => [
+    `- ${app.namespace}/${app.name} ${fate}: ${text}`,
+    ...(next === '' ? [] : [`    ${next}`]),
+  ]);
+  return [summary, ...notes, ...(lines.length === 0 ? [] : ['', ...lines])].map(printable).join('\n');
+}
+
+export function forecastJson(forecast: Forecast): string {
+  const apps = forecast.apps.map(({ app: { namespace, kind, name }, ...fate }) => ({ namespace, kind, name, ...fate }));
+  return JSON.stringify({ ...forecast, apps }, null, 2);
 }
 
 function boardRow(board: BoardStatus): string[] {

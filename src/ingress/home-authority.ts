@@ -30,7 +30,7 @@ export class HomeAuthority {
     const nowMs = this.#clock.nowMs();
     const known = this.#issued.get(host);
     if (known !== undefined && known.untilMs - nowMs > RENEW_MS) return known.pem;
-    this.#authority ??= await this.#open(signal);
+    this.#authority ??= await this.open(signal);
     const { certPem, keyPem } = await issue({
       authority: this.#authority,
       subject: { commonName: host },
@@ -45,7 +45,7 @@ export class HomeAuthority {
   }
 
   /** All control boards share one: the first to need it makes it. */
-  async #open(signal: AbortSignal): Promise<Authority> {
+  async open(signal: AbortSignal): Promise<Authority> {
     const { namespace, name } = HOME_AUTHORITY;
     const read = async (): Promise<Authority> =>
       authorityOf(await this.#client.get(secrets, namespace, name, { signal }));

@@ -4,6 +4,7 @@ import { DEFAULT_THRESHOLDS } from './eviction/thresholds.ts';
 import type { Thresholds } from './eviction/thresholds.ts';
 import type { Reserved } from './node/node-object.ts';
 import type { CgroupDriver } from './sandbox/pod-cgroup-name.ts';
+import type { ConsoleAudit } from './server/board-console.ts';
 
 /** Settings of the kubelet; where one is absent, its default below. */
 export interface KubeletOptions {
@@ -63,6 +64,8 @@ export interface KubeletServerOptions {
   readonly clientCaFile: string;
   /** What `/metrics` tells beside the kubelet's own. */
   readonly moreMetrics?: () => Promise<string>;
+  /** Absent: the board has no console. */
+  readonly consoleAudit?: ConsoleAudit;
 }
 
 const DEFAULTS = {

@@ -148,6 +148,26 @@ export const SETTINGS = {
     default: [],
     about: 'Sysctls that pods may set for themselves beside the safe ones. VPN servers ask for `net.ipv4.ip_forward`.',
   },
+  page: {
+    scope: 'board',
+    type: is.BOOLEAN,
+    default: true,
+    about: 'Whether control boards serve [the page](page.md).',
+  },
+  pageName: {
+    scope: 'board',
+    type: is.text('one word and .local, such as bramble.local', (name) =>
+      /^[a-z0-9][-a-z0-9]{0,62}\.local$/.test(name),
+    ),
+    default: 'bramble.local',
+    about: "The page's name in the home's network. A second shelf in one home needs another.",
+  },
+  console: {
+    scope: 'board',
+    type: is.BOOLEAN,
+    default: true,
+    about: 'Whether administrators can open a root shell on the board, in the page or by `bramble board console`.',
+  },
   restartSeconds: {
     scope: 'board',
     type: is.whole(0, 86_400),

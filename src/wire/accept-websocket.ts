@@ -67,6 +67,12 @@ export async function acceptByteStream(request: IncomingMessage, upgrade: Upgrad
   return createWebSocketStream(await acceptWebSocket(request, upgrade, protocol));
 }
 
+/** Begins to connect as a client. */
+export async function newWebSocket(url: string, protocols: string[], options: Ws.ClientOptions): Promise<Ws.WebSocket> {
+  const { WebSocket } = await load();
+  return new WebSocket(url, protocols, { maxPayload: MESSAGE_BYTES_MAX, perMessageDeflate: false, ...options });
+}
+
 /** The library is loaded with the first WebSocket: most boards never see one. */
 async function load(): Promise<typeof Ws> {
   return import('ws');

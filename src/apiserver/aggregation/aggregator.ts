@@ -5,7 +5,7 @@ import type { Exchange } from '../exchange.ts';
 import type { RequestInfo } from '../request-info.ts';
 import { forwardHeaders } from '../tunnel/forward-headers.ts';
 import { passExchange } from '../tunnel/pass-exchange.ts';
-import { passUpgrade } from '../tunnel/pass-upgrade.ts';
+import { passUpgrade } from '../../wire/pass-upgrade.ts';
 import type { ApiServices, RemoteVersion } from './api-services.ts';
 import type { Backends } from './backend.ts';
 import { fetchOpenApiPart, type OpenApiPart } from './open-api-part.ts';

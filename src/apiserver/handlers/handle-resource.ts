@@ -1,3 +1,4 @@
+import { CONSOLE } from '../../api/board-console.ts';
 import { qualifiedResource } from '../../api/kinds/kind.ts';
 import type { Exchange } from '../exchange.ts';
 import type { ConnectRequest, ConnectTransport } from '../connect.ts';
@@ -13,9 +14,11 @@ import { handleWatch } from './watch.ts';
 import { handleCreate, handleCreateSubresource, handleUpdate, methodNotAllowed } from './write.ts';
 
 /** Subresources that are streams or are passed on to somebody else. */
-const STREAMS = new Set(['attach', 'exec', 'log', 'portforward', 'proxy']);
+const STREAMS = new Set(['attach', 'exec', 'log', 'portforward', 'proxy', CONSOLE]);
 /** Subresources that act inside a pod. A WebSocket opens with a GET, but the right to read must not be enough. */
-const ACTS = new Set(['attach', 'exec', 'portforward']);
+const ACTS = new Set(['attach', 'exec', 'portforward', CONSOLE]);
+/** Bramble's own subresource of Nodes. It is in no row, so that discovery and OpenAPI stay upstream's. */
+const NODE_CONSOLE = { name: CONSOLE, kind: 'NodeProxyOptions', verbs: ['create', 'get'] } as const;
 
 const NEEDS_NAME = new Set(['get', 'update', 'patch', 'delete']);
 
@@ -31,7 +34,8 @@ export function endpointOf(
   // A Namespace is only in itself. Were it served below another one, whoever may do everything there would reach them all.
   const isItself = qualifiedResource(kind) === 'namespaces' && info.namespace === info.name;
   if (!kind.namespaced && info.namespace !== '' && !isItself) return null;
-  const subresource = kind.subresources.find(({ name }) => name === info.subresource);
+  const isConsole = info.subresource === CONSOLE && qualifiedResource(kind) === 'nodes';
+  const subresource = isConsole ? NODE_CONSOLE : kind.subresources.find(({ name }) => name === info.subresource);
   if (info.subresource !== '' && subresource === undefined) return null;
   return { api, exchange, info, kind, view: api.registry.view(kind), subresource, authorize };
 }

@@ -1,3 +1,4 @@
+import { CONSOLE, CONSOLE_USER_HEADER } from '../../api/board-console.ts';
 import type { Pod } from '../../api/objects.ts';
 import { badRequest } from '../../api/status.ts';
 import type { ConnectHandler, ConnectHandlers, ConnectRequest, ConnectTransport } from '../connect.ts';
@@ -7,7 +8,7 @@ import { logQuery } from './log-options.ts';
 import { type KubeletTls, openRequest } from './open-request.ts';
 import { openText, passExchange, passText } from './pass-exchange.ts';
 import { passMessages, textProtocol } from './pass-messages.ts';
-import { passUpgrade } from './pass-upgrade.ts';
+import { passUpgrade } from '../../wire/pass-upgrade.ts';
 import { podTarget, serviceTarget } from './proxy-target.ts';
 import { streamQuery } from './stream-query.ts';
 import { kubeletTarget, nodeTarget, pathOf, type Target } from './target.ts';
@@ -23,10 +24,15 @@ export function createConnectHandlers(tls: () => KubeletTls): ConnectHandlers {
       await upgrade(await kubeletTarget(registry, nodeOf(pod), path), transport, signal);
     },
   });
-  const upgrade = async (target: Target, transport: ConnectTransport, signal: AbortSignal): Promise<void> => {
+  const upgrade = async (
+    target: Target,
+    transport: ConnectTransport,
+    signal: AbortSignal,
+    own: readonly string[] = [],
+  ): Promise<void> => {
     if (transport.type !== 'upgrade') throw badRequest('Upgrade request required');
     const { request, socket, head } = transport;
-    const headers = forwardHeaders(request.rawHeaders, hostOf(target), request.headers.upgrade ?? '');
+    const headers = [...forwardHeaders(request.rawHeaders, hostOf(target), request.headers.upgrade ?? ''), ...own];
     const method = request.method ?? 'POST';
     await passUpgrade(openRequest({ target, method, headers, tls }, signal), { socket, head }, signal);
   };
@@ -36,6 +42,12 @@ export function createConnectHandlers(tls: () => KubeletTls): ConnectHandlers {
       const ports = new URLSearchParams(query.getAll('ports').map((port): [string, string] => ['port', port]));
       const path = pathOf(['portForward', namespace, name], ports);
       await upgrade(await kubeletTarget(registry, nodeOf(pod), path), transport, signal);
+    },
+  };
+  const boardConsole: ConnectHandler = {
+    async connect({ name, user, registry }, transport, signal) {
+      const named = [CONSOLE_USER_HEADER, encodeURIComponent(user.name)];
+      await upgrade(await kubeletTarget(registry, name, `/${CONSOLE}`), transport, signal, named);
     },
   };
   const log: ConnectHandler = {
@@ -73,6 +85,7 @@ export function createConnectHandlers(tls: () => KubeletTls): ConnectHandlers {
     ['pods/attach', stream('attach')],
     ['pods/portforward', portForward],
     ['pods/log', log],
+    [`nodes/${CONSOLE}`, boardConsole],
     ['nodes/proxy', proxy(({ registry, name }, path) => nodeTarget(registry, name, path))],
     ['pods/proxy', proxy(({ registry, namespace, name }, path) => podTarget({ registry, namespace, name, path }))],
     [

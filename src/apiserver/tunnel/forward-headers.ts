@@ -1,3 +1,5 @@
+import { CONSOLE_USER_HEADER } from '../../api/board-console.ts';
+
 /** Headers of one hop (RFC 9110 section 7.6.1), and those that prove the client to us and nobody else. */
 const DROPPED = new Set([
   'connection',
@@ -13,6 +15,7 @@ const DROPPED = new Set([
   'authorization',
   'http2-settings',
   'x-forwarded-uri', // said by us
+  CONSOLE_USER_HEADER,
 ]);
 const DROPPED_PREFIXES = ['impersonate-', 'x-remote-', ':'];
 const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';

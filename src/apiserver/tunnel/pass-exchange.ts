@@ -6,7 +6,7 @@ import { reasonOfCode, StatusError } from '../../api/status.ts';
 import type { ConnectTransport } from '../connect.ts';
 import { answerHeaders } from './forward-headers.ts';
 import { linkThrough, type PageAddress, PageLinks } from './page-links.ts';
-import { backendError } from './pass-upgrade.ts';
+import { backendError } from '../../wire/pass-upgrade.ts';
 
 type Exchange = Extract<ConnectTransport, { type: 'exchange' }>;
 

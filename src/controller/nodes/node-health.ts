@@ -107,28 +107,6 @@ function isOurs({ key, effect }: Taint): boolean {
   return OURS.has(key) && effect !== 'PreferNoSchedule';
 }
 
-/** Upstream's --unhealthy-zone-threshold. Fewer Nodes than UNHEALTHY_MIN are no sign of anything. */
-const UNHEALTHY_SHARE = 0.55;
-const UNHEALTHY_MIN = 3;
-
-/**
- * Whether the fault is more likely in the network than in the Nodes, since many are gone: then nobody is evicted from
- * `node`. That is so when all Nodes are gone, or most of its zone. When its zone is gone as a whole and others are not, the
- * zone really is gone (upstream's zone states, without the slow evictions of zones of more than 50).
- */
-export function isDisrupted(nodes: readonly Node[], node: Node | undefined): boolean {
-  const isGone = (one: Node): boolean => readyStatus(one) !== 'True';
-  if (nodes.every(isGone)) return nodes.length > 0;
-  const zone = nodes.filter((one) => zoneOf(one) === zoneOf(node));
-  const gone = zone.filter(isGone).length;
-  return gone < zone.length && gone >= UNHEALTHY_MIN && gone / zone.length >= UNHEALTHY_SHARE;
-}
-
-function zoneOf(node: Node | undefined): string {
-  const labels = node?.metadata?.labels;
-  return `${labels?.['topology.kubernetes.io/region'] ?? ''}/${labels?.['topology.kubernetes.io/zone'] ?? ''}`;
-}
-
 /** `True`, `False` or `Unknown`, which it also is while no kubelet has said anything. */
 export function readyStatus(node: Node): string {
   return conditionOf(node, 'Ready')?.status ?? 'Unknown';

@@ -4,7 +4,7 @@ import { claimNamesOf } from '../../api/persistent-volume.ts';
 import { isPodActive, isPodReady, isPodTerminal } from '../../api/pod-facts.ts';
 import { addResources, podRequests, readResources } from '../../api/pod-requests.ts';
 import { untoleratedTaint } from '../../api/toleration.ts';
-import { mayRunOn } from './placement-rules.ts';
+import { mayRunOn } from '../../api/placement-rules.ts';
 
 /** A board that came back and has been steady since. */
 export interface SteadyBoard {

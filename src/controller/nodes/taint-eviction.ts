@@ -1,17 +1,17 @@
+import { evictionTimeMs, isDisrupted } from '../../api/eviction-rules.ts';
 import { isDeleting } from '../../api/object-facts.ts';
-import type { Node, Pod, Taint, Toleration } from '../../api/objects.ts';
+import type { Node, Pod, Taint } from '../../api/objects.ts';
 import { claimNamesOf } from '../../api/persistent-volume.ts';
-import { tolerates } from '../../api/toleration.ts';
 import { disruptPod } from '../../client/disrupt-pod.ts';
 import { referenceTo } from '../../client/event-recorder.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.ts';
 import { runTogether, type Runnable } from '../../process/run-together.ts';
 import { probeTcp } from '../../wire/tcp-probe.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController, splitKey } from '../controller.ts';
-import { isDisrupted, NOT_READY, UNREACHABLE } from './node-health.ts';
+import { NOT_READY, UNREACHABLE } from './node-health.ts';
 import { knock, type Probe } from './node-monitor.ts';
 import { byNodeName } from './node-name-index.ts';
-import { canMove } from './placement-rules.ts';
+import { canMove } from '../../api/placement-rules.ts';
 
 /** How soon to look again after nobody was evicted because too many Nodes are gone. */
 const DISRUPTED_AGAIN_MS = 5_000;
@@ -129,26 +129,4 @@ function taintEviction(context: ControllerContext, probe: Probe): Runnable {
 
 function noExecuteTaints(taints: readonly Taint[] | undefined): readonly Taint[] {
   return (taints ?? []).filter(({ effect }) => effect === 'NoExecute');
-}
-
-/**
- * When a pod must go: at once if a taint is not tolerated, after the shortest tolerationSeconds otherwise, never
- * (undefined) if all are tolerated for good. Counted from when the taint was set, so that a controller that starts
- * anew does not start the time anew.
- */
-export function evictionTimeMs(
-  taints: readonly Taint[],
-  tolerations: readonly Toleration[],
-  nowMs: number,
-): number | undefined {
-  const ends: number[] = [];
-  for (const taint of taints) {
-    const matching = tolerations.filter((toleration) => tolerates(toleration, taint));
-    if (matching.length === 0) return nowMs;
-    const seconds = matching.map(({ tolerationSeconds }) => tolerationSeconds).filter((value) => value !== undefined);
-    if (seconds.length === 0) continue;
-    const setMs = taint.timeAdded === undefined ? nowMs : Date.parse(taint.timeAdded);
-    ends.push(setMs + Math.max(0, Math.min(...seconds)) * 1000);
-  }
-  return ends.length === 0 ? undefined : Math.min(...ends);
 }

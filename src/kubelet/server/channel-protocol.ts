@@ -9,8 +9,6 @@ export interface ChannelProtocol {
   readonly hasClose: boolean;
 }
 
-export const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
-
 const PROTOCOLS: readonly ChannelProtocol[] = [
   { name: 'v5.channel.k8s.io', isBase64: false, hasStatus: true, hasClose: true },
   { name: 'v4.channel.k8s.io', isBase64: false, hasStatus: true, hasClose: false },

@@ -3,7 +3,8 @@ import type { StreamChoice } from '../../host/cri/cri.ts';
 import { SpdyConnection } from '../../wire/spdy/spdy-connection.ts';
 import type { SpdyListener } from '../../wire/spdy/spdy-connection.ts';
 import type { AcceptedWebSocket } from '../../wire/accept-websocket.ts';
-import { CHANNEL, decodeMessage, encodeMessage } from './channel-protocol.ts';
+import { CHANNEL } from '../../api/channels.ts';
+import { decodeMessage, encodeMessage } from './channel-protocol.ts';
 import type { ChannelProtocol } from './channel-protocol.ts';
 import type { Dialled } from './dial-stream.ts';
 

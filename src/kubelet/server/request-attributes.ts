@@ -20,6 +20,7 @@ const SUBRESOURCES: Readonly<Record<string, readonly string[]>> = {
   metrics: ['metrics'],
   logs: ['log'],
   spec: ['spec'],
+  console: ['console'],
   pods: ['pods', 'proxy'],
   runningpods: ['pods', 'proxy'],
   healthz: ['healthz', 'proxy'],
@@ -27,7 +28,7 @@ const SUBRESOURCES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Paths that run or change something, whatever the method: a WebSocket always begins with GET. */
-const STREAMS = new Set(['exec', 'attach', 'portForward', 'run', 'cri']);
+const STREAMS = new Set(['exec', 'attach', 'portForward', 'run', 'cri', 'console']);
 
 /** @param first the path's first element */
 export function requestAttributes(method: string, first: string): RequestAttributes {

@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { StatusError } from '../../api/status.ts';
 import type { KubeletServerOptions } from '../kubelet-options.ts';
+import { boardConsole } from './board-console.ts';
 import { containerLogs } from './container-logs.ts';
 import { claimMetrics } from './claim-metrics.ts';
 import type { Handler, UpgradeHandler } from './kubelet-call.ts';
@@ -54,6 +55,7 @@ export function createRoutes({ view, options, metrics }: RoutesOptions): Routes 
       ['exec', exec],
       ['attach', attach],
       ['portForward', portForward],
+      ['console', boardConsole(options.consoleAudit)],
     ]),
   };
 }

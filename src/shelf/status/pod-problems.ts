@@ -5,6 +5,15 @@ import type { Problem } from './shelf-status.ts';
 /** Waiting for these is part of a start. */
 const STARTING = ['ContainerCreating', 'PodInitializing'];
 
+/** Beginnings of a reason, and what they mean. */
+const PLAIN: readonly (readonly [RegExp, string])[] = [
+  [/^CrashLoopBackOff/, 'it ends again and again, soon after it starts'],
+  [/^(?:ImagePullBackOff|ErrImage|InvalidImageName)/, 'its image cannot be fetched'],
+  [/^CreateContainerConfigError/, 'a Secret, ConfigMap or setting that it needs is missing or wrong'],
+  [/^(?:CreateContainerError|RunContainerError)/, 'its program cannot be started'],
+  [/^no board takes it/, 'no board takes it'],
+];
+
 /** One problem for all pods of one owner that do not run for one reason. */
 export function podProblems(pods: readonly Pod[]): readonly Problem[] {
   const found = new Map<string, { readonly pod: Pod; readonly why: string; count: number }>();
@@ -24,6 +33,7 @@ export function podProblems(pods: readonly Pod[]): readonly Problem[] {
     return {
       about: `pod ${namespace}/${name}${others}`,
       text: why,
+      plain: PLAIN.find(([reason]) => reason.test(why))?.[1],
       next: `kubectl -n ${namespace} ${command} ${name}`,
     };
   });

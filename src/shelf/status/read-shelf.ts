@@ -1,5 +1,9 @@
+import type { Lease, ListOf } from '../../api/objects.ts';
 import { isReason, StatusError } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
+import { appsOf } from './apps.ts';
+import { type Forecast, ifLost, leaseListPath } from './if-lost.ts';
+import { shelfStatus } from './shelf-status.ts';
 import { type Metrics, parseMetrics } from './metric-text.ts';
 import { emptyShelf, LIST_NAMES, LIST_PATHS, type ListName, type Shelf } from './shelf.ts';
 
@@ -27,6 +31,15 @@ export async function readShelf(client: ApiClient, kubeconfigEndsMs?: number): P
     }),
   );
   return { ...shelf, metrics };
+}
+
+/** What the loss of a board would do. @throws Error for a name that is no board's */
+export async function readForecast(client: ApiClient, shelf: Shelf, board: string): Promise<Forecast> {
+  const status = shelfStatus(shelf);
+  const names = status.boards.map(({ name }) => name);
+  if (!names.includes(board)) throw new Error(`there is no board "${board}": the shelf has ${names.join(', ')}`);
+  const { items } = (await client.request('GET', leaseListPath(board))) as ListOf<Lease>;
+  return ifLost(board, { shelf, status, apps: appsOf(shelf), lease: items?.[0] });
 }
 
 async function readList(client: ApiClient, name: ListName): Promise<readonly unknown[] | undefined> {

@@ -31,6 +31,8 @@ export interface AddressStatus {
 export interface Problem extends Advice {
   /** `board w1`, `pod home/web-1` */
   readonly about: string;
+  /** The same without Kubernetes' words, where `text` has them. */
+  readonly plain?: string | undefined;
 }
 
 export interface ShelfStatus {

@@ -81,16 +81,32 @@ void t.test(
   },
 );
 
+void t.test('a family link only lists, and neither Secrets nor logs', (t) => {
+  t.same(rightsOf('bramble:family:kids', 'bramble:family'), [
+    'all: list,watch cronjobs.batch',
+    'all: list,watch daemonsets.apps,deployments.apps,statefulsets.apps',
+    'all: list,watch events,nodes,persistentvolumeclaims,persistentvolumes,pods,services',
+    'all: list,watch ingresses.networking.k8s.io',
+    'all: list,watch leases.coordination.k8s.io',
+  ]);
+  t.end();
+});
+
 void t.test('control boards, and nobody, have what they are known to have', (t) => {
   t.same(rightsOf('system:bramble:control', 'system:bramble:control-boards'), [
+    'all: create subjectaccessreviews.authorization.k8s.io',
+    'all: create tokenreviews.authentication.k8s.io',
     'all: create,patch,update events,events.events.k8s.io',
     'all: create,update secrets',
+    'all: get nodes/proxy',
     'all: get,list,watch endpointslices.discovery.k8s.io',
     'all: get,list,watch ingresses.networking.k8s.io,ingressclasses.networking.k8s.io',
     'all: get,list,watch nodes,secrets,services',
+    'all: list,watch events,nodes,pods',
     'all: update ingresses/status.networking.k8s.io',
     'kube-system: create leases.coordination.k8s.io',
     'kube-system: create services',
+    'kube-system: create,delete,get,list,update secrets',
     'kube-system: create,update endpointslices.discovery.k8s.io',
     'kube-system: get,list,update,watch leases.coordination.k8s.io [bramble-acme]',
     'kube-system: get,list,update,watch leases.coordination.k8s.io [bramble-api-address]',
@@ -99,6 +115,7 @@ void t.test('control boards, and nobody, have what they are known to have', (t) 
   ]);
   t.same(rightsOf('kube-apiserver-kubelet-client'), [
     'all: * nodes/configz,nodes/healthz,nodes/log,nodes/metrics,nodes/pods,nodes/proxy,nodes/stats',
+    'all: create,get nodes/console',
     'all: get,list,watch nodes',
     'all: proxy nodes',
   ]);

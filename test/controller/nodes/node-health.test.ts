@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Node, Taint } from '../../../src/api/objects.ts';
-import { isDisrupted, isLost, lostConditions, taintsFor } from '../../../src/controller/nodes/node-health.ts';
+import { isDisrupted } from '../../../src/api/eviction-rules.ts';
+import { isLost, lostConditions, taintsFor } from '../../../src/controller/nodes/node-health.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 const NOW = '2026-01-01T00:00:00Z';

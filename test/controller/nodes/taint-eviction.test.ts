@@ -1,7 +1,8 @@
 import t from 'tap';
 import type { Pod, Taint } from '../../../src/api/objects.ts';
 import { coreEvents, nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../../src/client/resources.ts';
-import { createTaintEvictionController, evictionTimeMs } from '../../../src/controller/nodes/taint-eviction.ts';
+import { evictionTimeMs } from '../../../src/api/eviction-rules.ts';
+import { createTaintEvictionController } from '../../../src/controller/nodes/taint-eviction.ts';
 import { startCluster } from '../cluster.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);

@@ -42,6 +42,22 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
     ...aggregateTo('admin'),
   }),
   clusterRole('bramble:controller-manager', CONTROLLER_MANAGER_RULES),
+  // A root shell on a board. Administrators have it by their wildcard; the API server needs it towards kubelets.
+  clusterRole('bramble:console', [allow('create get', 'core', 'nodes/console')]),
+  clusterRole('bramble:page', [
+    allow('list watch', 'core', 'events nodes pods'),
+    allow('get', 'core', 'nodes/proxy'),
+    allow('create', 'authentication.k8s.io', 'tokenreviews'),
+    allow('create', 'authorization.k8s.io', 'subjectaccessreviews'),
+  ]),
+  // All that the page shows, without logs.
+  clusterRole('bramble:family', [
+    allow('list watch', 'core', 'events nodes persistentvolumeclaims persistentvolumes pods services'),
+    allow('list watch', 'apps', 'daemonsets deployments statefulsets'),
+    allow('list watch', 'batch', 'cronjobs'),
+    allow('list watch', 'coordination.k8s.io', 'leases'),
+    allow('list watch', 'networking.k8s.io', 'ingresses'),
+  ]),
   clusterRole('bramble:ingress', [
     allow('get list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
     allow('update', 'networking.k8s.io', 'ingresses/status'),
@@ -56,6 +72,9 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
 export const BRAMBLE_BINDINGS: readonly ClusterRoleBinding[] = [
   clusterBinding('bramble:agent', [group('system:nodes')]),
   clusterBinding('bramble:controller-manager', [user('system:kube-controller-manager')]),
+  clusterBinding('bramble:console', [user('kube-apiserver-kubelet-client')]),
+  clusterBinding('bramble:page', CONTROL_BOARDS),
+  clusterBinding('bramble:family', [group('bramble:family')]),
   clusterBinding('bramble:ingress', CONTROL_BOARDS),
   // The API server towards kubelets (kubeadm binds the same user since 1.36; before, its certificate was an administrator's).
   clusterBinding('bramble:kubelet-api-admin', [user('kube-apiserver-kubelet-client')], 'system:kubelet-api-admin'),
@@ -81,6 +100,7 @@ export const BRAMBLE_NAMESPACED_ROLES: readonly Role[] = [
     allow('create update', 'discovery.k8s.io', 'endpointslices'),
     ...lockRules('bramble-acme'),
   ]),
+  role('kube-system', 'bramble:page', [allow('create delete get list update', 'core', 'secrets')]),
   role('kube-system', 'bramble:floating-address', lockRules('bramble-api-address')),
   role('kube-public', 'bramble:cluster-info', [allow('get', 'core', 'configmaps', ['cluster-info'])]),
 ];
@@ -90,6 +110,7 @@ export const BRAMBLE_NAMESPACED_BINDINGS: readonly RoleBinding[] = [
   binding('kube-system', 'bramble:agent-settings', [group('system:nodes'), ...CONTROL_BOARDS]),
   binding('kube-system', 'bramble:control-keys', CONTROL_TOKENS),
   binding('kube-system', 'bramble:ingress', CONTROL_BOARDS),
+  binding('kube-system', 'bramble:page', CONTROL_BOARDS),
   binding('kube-system', 'bramble:floating-address', CONTROL_BOARDS),
   // cluster-info is what a board reads before it trusts anything: its token's hash proves it (kubeadm does the same).
   binding('kube-public', 'bramble:cluster-info', [user('system:anonymous'), group('system:bootstrappers')]),

@@ -1,7 +1,7 @@
-import { matchesNodeSelector } from '../../api/node-selector.ts';
-import type { Node, PersistentVolume, Pod } from '../../api/objects.ts';
-import { fitsNode } from '../../api/persistent-volume.ts';
-import { matchesLabels, selectorOfMap } from '../../api/selector.ts';
+import { matchesNodeSelector } from './node-selector.ts';
+import type { Node, PersistentVolume, Pod } from './objects.ts';
+import { fitsNode } from './persistent-volume.ts';
+import { matchesLabels, selectorOfMap } from './selector.ts';
 
 /** Whether the pod's node selector, its required node affinity and its volumes all allow the board. */
 export function mayRunOn({ spec }: Pod, volumes: readonly PersistentVolume[], { metadata }: Node): boolean {

@@ -1,8 +1,8 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { StatusError } from '../../api/status.ts';
-import { passBytes } from '../../wire/pass-bytes.ts';
+import { StatusError } from '../api/status.ts';
+import { passBytes } from './pass-bytes.ts';
 
 interface Client {
   readonly socket: Duplex;
