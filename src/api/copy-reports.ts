@@ -13,6 +13,8 @@ export interface CopyReport {
   readonly asked?: string | undefined;
   /** The last good copy. */
   readonly id?: string | undefined;
+  /** Where it lies: `board w2`, or a URL. */
+  readonly place?: string | undefined;
   /** Why the last try made no copy. */
   readonly failure?: string | undefined;
   /** Trouble beside a good copy: files that were unreadable, or a failed `bramble/copy-after`. */

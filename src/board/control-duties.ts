@@ -1,11 +1,14 @@
+import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { errorText } from '../api/error-text.ts';
 import { copiesOfStore, copySchedule } from '../api/volume-copies.ts';
+import { restoreFiles } from '../bootstrap/restore-files.ts';
 import { createEventRecorder, type EventRecorder } from '../client/event-recorder.ts';
 import { type Clock, systemClock } from '../process/clock.ts';
 import { pause } from '../process/pause.ts';
 import { type Runnable, runTogether } from '../process/run-together.ts';
 import { Turns } from '../process/turns.ts';
+import { untilAborted } from '../process/until-aborted.ts';
 import type { Call, Calls } from '../provisioner/call-server.ts';
 import { CopyGateway } from '../provisioner/copy-gateway.ts';
 import type { CopyServerOptions } from '../provisioner/copy-server.ts';
@@ -31,24 +34,60 @@ export function controlDuties(board: Board, runDir: string): Runnable & Pick<Cop
   const recorder = createEventRecorder({ client, component: 'store-copies', host: name, clock: systemClock, log });
   const gateway = new CopyGateway(keeper);
   const nightly = { run: async (stop: AbortSignal) => runStoreCopies(keeper, { recorder, clock: systemClock }, stop) };
+  const refill = async (stop: AbortSignal): Promise<void> => {
+    if (existsSync(restoreFiles(board.files).refilling))
+      await (await import('./refill-after-restore.ts')).refillAfterRestore(keeper, { clock: systemClock, log }, stop);
+    await untilAborted(stop);
+  };
   return {
-    calls: { ...gateway.calls, ...backupCalls(keeper) },
+    calls: { ...gateway.calls, ...backupCalls(keeper, gateway), ...memberCalls(board) },
     relay: async (exchange, caller) => gateway.relay(exchange, caller),
-    run: async (signal) => runTogether([recorder, nightly], signal).finally(() => client.close()),
+    run: async (signal) => runTogether([recorder, nightly, { run: refill }], signal).finally(() => client.close()),
   };
 }
 
 /** The calls of `bramble backup`. Their code is rarely needed, and is loaded then. */
-export function backupCalls(keeper: Keeper): Calls {
-  const inTurn = (run: Call['run']): Call => ({
-    callers: ['api', 'administrator'],
-    run: async (...given) => backups.run('', async () => run(...given)),
-  });
+export function backupCalls(keeper: Keeper, gateway: CopyGateway): Calls {
+  const load = async () => import('./backup-calls.ts');
+  const inTurn = (run: Call['run']): Call =>
+    forAdministrators(async (...given) => backups.run('', async () => run(...given)));
   return {
     'copy-store': inTurn(async (_body, _caller, signal) =>
       (await import('./store-copies.ts')).copyStore(keeper, signal),
     ),
+    'offer-recovery': inTurn(async (_body, _caller, signal) => (await load()).offerRecoveryFile(keeper, signal)),
+    'recovery-part': forAdministrators(async ({ offset }) => (await load()).readOfferedPart(keeper, Number(offset))),
+    'recovery-saved': forAdministrators(async (_body, _caller, signal) => (await load()).endOffer(keeper, signal)),
+    'check-store': inTurn(async (_body, _caller, signal) => (await load()).checkStoreCopy(keeper, gateway, signal)),
+    // Not in the turn of the store's copy: a large claim takes hours.
+    'check-claim': forAdministrators(async (body, _caller, signal) =>
+      backups.run('claims', async () => (await load()).checkClaimCopy({ keeper, gateway }, body, signal)),
+    ),
   };
+}
+
+/** The calls of `bramble board`. */
+function memberCalls(board: Board): Calls {
+  const load = async () => import('./member-calls.ts');
+  return {
+    members: forAdministrators(async (_body, _caller, signal) => (await load()).listMembers(board.files, signal)),
+    'remove-member': forAdministrators(async (body, _caller, signal) =>
+      (await load()).removeMember(board.files, body['board'] ?? '', signal),
+    ),
+    'stand-down': forAdministrators(async (_body, _caller, signal) => (await load()).standDown(board, signal)),
+    'lost-members': {
+      callers: ['administrator'],
+      run: async (_body, _caller, signal) => (await load()).lostMembers(board, signal),
+    },
+    'take-over': {
+      callers: ['administrator'],
+      run: async (_body, _caller, signal) => (await load()).takeOver(board, signal),
+    },
+  };
+}
+
+function forAdministrators(run: Call['run']): Call {
+  return { callers: ['api', 'administrator'], run };
 }
 
 /** Copies the store each night until aborted. The board's Node tells how that ended, by Events and in its report. */

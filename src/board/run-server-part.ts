@@ -1,14 +1,15 @@
 import { join } from 'node:path';
+import { userAgent } from '../api/version.ts';
 import { runApiServer } from '../apiserver/run-apiserver.ts';
 import { type ControlKeys, readControlKeys } from '../bootstrap/authorities.ts';
 import { sharedApiNames } from '../bootstrap/board-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { labelControlBoard } from '../bootstrap/control-label.ts';
 import { announcementOf } from '../bootstrap/discovery.ts';
-import { storeClientTls } from '../bootstrap/join.ts';
 import { promoteWhenReady, readStoreMember, type StoreMember, writeStoreMember } from '../bootstrap/join-store.ts';
-import { publishCluster } from '../bootstrap/publish.ts';
+import { storeClientTls } from '../bootstrap/join.ts';
 import { runSettingsPublisher } from '../bootstrap/publish-settings.ts';
+import { publishCluster } from '../bootstrap/publish.ts';
 import { runCertificateRenewal } from '../bootstrap/renew-certificates.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
@@ -16,25 +17,25 @@ import { runLeaderElection } from '../client/leader-election.ts';
 import { createLeaderMetrics } from '../client/leader-metrics.ts';
 import { leadingClient } from '../client/leading-client.ts';
 import { runControllers } from '../controller/run-controllers.ts';
-import { systemClock } from '../process/clock.ts';
 import { runAnnouncer } from '../host/mdns.ts';
-import { collectProcessMetrics, MetricRegistry } from '../process/metrics.ts';
 import { createNetLinks } from '../host/net-links.ts';
+import { runIngress } from '../ingress/run-ingress.ts';
+import { runFloatingAddress } from '../network/floating-address.ts';
 import { publicKeyHash } from '../pki/pki.ts';
+import { systemClock } from '../process/clock.ts';
+import { collectProcessMetrics, MetricRegistry } from '../process/metrics.ts';
 import { pause } from '../process/pause.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { untilAborted } from '../process/until-aborted.ts';
-import { runFloatingAddress } from '../network/floating-address.ts';
-import { runIngress } from '../ingress/run-ingress.ts';
 import { runScheduler } from '../scheduler/run-scheduler.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
-import { parseServerFlags } from './flags/api-server-flags.ts';
 import { API_PORT, type Board, serverIdentity } from './board.ts';
+import { parseServerFlags } from './flags/api-server-flags.ts';
 import { localClient } from './local-client.ts';
+import { liftOwnRemoval } from './own-removal.ts';
 import { HEALTH_PATHS, runPartServer } from './part-server.ts';
 import { runPage } from './run-page.ts';
 import { addressWatch } from './watch-address.ts';
-import { userAgent } from '../api/version.ts';
 
 const LOCAL_STORE = 'https://127.0.0.1:2379';
 /** Upstream's: `kube-scheduler --secure-port`, and that of kube-controller-manager. */
@@ -87,8 +88,13 @@ async function serve(board: Board, keys: ControlKeys, member: StoreMember, signa
 /** Waits until the member on this board can serve the API server; not for long when there are other members to turn to. */
 async function waitForVote(board: Board, member: StoreMember, signal: AbortSignal): Promise<void> {
   const patience = member.otherClientUrls.length === 0 ? [] : [AbortSignal.timeout(VOTE_PATIENCE_MS)];
-  await promote(board, member, AbortSignal.any([signal, ...patience])).catch((error: unknown) => {
+  await promote(board, member, AbortSignal.any([signal, ...patience])).catch(async (error: unknown) => {
     signal.throwIfAborted();
+    if (await (await import('./member-calls.ts')).isRemoved(board, signal)) {
+      board.log.warn('this board was removed from the cluster, and serves nothing: give it a new card');
+      await untilAborted(signal);
+      signal.throwIfAborted();
+    }
     board.log.warn('the store member here does not vote yet: the API is served from the others meanwhile', { error });
   });
 }
@@ -246,6 +252,7 @@ async function publish(board: Board, keys: ControlKeys, signal: AbortSignal): Pr
       );
       if (!done) await pause(systemClock, PUBLISH_AGAIN_MS, signal);
     }
+    if (!signal.aborted) await liftOwnRemoval(client, board, signal);
     if (!signal.aborted) await labelControlBoard(client, config.name, signal);
   } catch (error) {
     if (!signal.aborted) throw error;

@@ -21,6 +21,9 @@ export interface Keeper extends CopyTargetOptions {
   readonly snapshot: (path: string, signal: AbortSignal) => Promise<void>;
 }
 
+/** The command line of `bramble`, for work that pods and the board's parts go before. */
+export const OWN_PROGRAM = [...MODESTLY, process.execPath, process.argv[1] ?? ''];
+
 /** The keeper on this board. The caller closes its client. */
 export function keeperOf(board: Board, runDir: string): Keeper & { readonly client: HttpApiClient } {
   const { files, config } = board;
@@ -31,7 +34,7 @@ export function keeperOf(board: Board, runDir: string): Keeper & { readonly clie
     runDir,
     client: localClient(board, 'admin', userAgent('store-copies')),
     identity: { certFile, keyFile, caFile: join(files.pki, 'ca.crt') },
-    program: [...MODESTLY, process.execPath, process.argv[1] ?? ''],
+    program: OWN_PROGRAM,
     snapshot: async (path, signal) => (await import('./store-snapshot.ts')).saveSnapshot(files, path, signal),
   };
 }

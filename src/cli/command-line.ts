@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { registerBackupCommands } from './backup-commands.ts';
 import { registerBoardCommands } from './board-commands.ts';
 import { registerClaimCommands } from './claim-commands.ts';
 import { boardGroup } from './board-group.ts';
@@ -12,6 +13,7 @@ import { registerImageCommand } from './image-command.ts';
 import { registerPageCommands } from './page-commands.ts';
 import { registerRackCommands } from './rack-commands.ts';
 import { registerInventoryCommand } from './inventory-command.ts';
+import { registerRemoveCommands } from './remove-commands.ts';
 import { registerStatusCommand } from './status-command.ts';
 import { registerTwinCommands } from './twin/twin-commands.ts';
 
@@ -35,6 +37,8 @@ export function commandLine(): Command {
   registerDoctorCommand(program);
   registerHardwareCommand(program);
   registerClaimCommands(program);
+  registerBackupCommands(program);
+  registerRemoveCommands(program);
   registerEncryptionCommands(program);
   registerDrainCommands(program);
   registerTwinCommands(program);

@@ -65,7 +65,7 @@ export async function openCopies(
 }
 
 /** Every board has a serving certificate of the cluster's authority, so the address alone proves little. */
-export function mustBe(board: string): (host: string, certificate: PeerCertificate) => Error | undefined {
+function mustBe(board: string): (host: string, certificate: PeerCertificate) => Error | undefined {
   return (host, certificate) =>
     checkServerIdentity(host, certificate) ??
     (certificate.subject.CN === `system:node:${board}` ? undefined : new Error(`${host} is not board ${board}`));

@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { VOLUME_NODE } from '../api/local-volume.ts';
+import { endsCertificate, removalOf } from '../api/removed-boards.ts';
 import { copiesOf } from '../api/volume-copies.ts';
-import { nodes, persistentVolumes } from '../client/resources.ts';
+import { findObject } from '../client/find-object.ts';
+import { configMaps, persistentVolumes } from '../client/resources.ts';
 import { Turns } from '../process/turns.ts';
 import type { Caller, Calls } from './call-server.ts';
 import type { Grant } from './copy-access.ts';
@@ -51,8 +53,6 @@ export class CopyGateway {
       copies: {
         callers: ['api', 'administrator'],
         run: async ({ namespace = '', claim = '' }, _caller, signal) => {
-          if (![namespace, claim].every((name) => /^[a-z0-9][a-z0-9.-]*$/.test(name)))
-            throw new CopyError(`"${namespace}/${claim}" is no name of a claim`);
           const found = await this.find(copiesOf(namespace, claim), signal);
           return found.map(({ id, time, repository }) => ({ id, time, place: repository.place }));
         },
@@ -62,6 +62,7 @@ export class CopyGateway {
 
   /** All copies of this name, oldest first. */
   async find(copies: string, signal: AbortSignal): Promise<readonly FoundCopy[]> {
+    if (!/^[a-z0-9][a-z0-9._-]*$/.test(copies)) throw new CopyError(`"${copies}" is no name of a claim`);
     const targets = await targetsToRead(this.#options, copies, signal);
     return this.#turns.run('restic', async () => {
       const [first] = targets;
@@ -84,7 +85,8 @@ export class CopyGateway {
   async #grant(caller: Caller, volumeName: string, use: CopyUse, signal: AbortSignal): Promise<readonly Grant[]> {
     const { client, identity } = this.#options;
     const { name: board, notBeforeMs } = caller;
-    await client.get(nodes, '', board, { signal });
+    if (endsCertificate(await findObject(client, configMaps, removalOf(board)), notBeforeMs))
+      throw new CopyError(`board ${board} was removed from the cluster`);
     const { items } = await client.list(persistentVolumes, { labelSelector: `${VOLUME_NODE}=${board}`, signal });
     const volume = items.find(({ metadata }) => metadata?.name === volumeName);
     const copies = volume === undefined ? undefined : repositoryFor(volume, use);

@@ -1,3 +1,4 @@
+import type { CopyReport } from '../api/copy-reports.ts';
 import { errorText } from '../api/error-text.ts';
 import { isDeleting } from '../api/object-facts.ts';
 import type { PersistentVolume } from '../api/objects.ts';
@@ -139,14 +140,12 @@ async function copyVolume(
   const { claimRef = {} } = volume.spec ?? {};
   const asked = annotationOf(volume, COPY_ASKED);
   const warnings: string[] = [];
-  const outcome = await tryCopy(options, { volume, copy, warnings }, signal).then(
-    (id) => ({ id }),
-    async (error: unknown) => {
-      if (!(error instanceof CopyError) && !signal.aborted)
-        log.warn('a volume was not copied', { volume: volume.metadata?.name, error });
-      return { id: (await reports.read(volume)).id, failure: errorText(error).slice(0, MESSAGE_LENGTH_MAX) };
-    },
-  );
+  const outcome = await tryCopy(options, { volume, copy, warnings }, signal).catch(async (error: unknown) => {
+    if (!(error instanceof CopyError) && !signal.aborted)
+      log.warn('a volume was not copied', { volume: volume.metadata?.name, error });
+    const { id, place } = await reports.read(volume);
+    return { id, place, failure: errorText(error).slice(0, MESSAGE_LENGTH_MAX) };
+  });
   if (signal.aborted) return;
   const warning = warnings.join('; ').slice(0, MESSAGE_LENGTH_MAX) || undefined;
   if ('failure' in outcome) recorder.record(claimRef, 'Warning', 'CopyFailed', outcome.failure);
@@ -158,12 +157,12 @@ async function copyVolume(
     .catch((error: unknown) => log.debug('the Node does not tell of a copy yet', { error }));
 }
 
-/** @returns the copy's id */
+/** @returns the copy's id and place */
 async function tryCopy(
   options: CopyOptions,
   { volume, copy, warnings }: { volume: PersistentVolume; copy: Running; warnings: string[] },
   signal: AbortSignal,
-): Promise<string> {
+): Promise<Pick<CopyReport, 'id' | 'place'>> {
   const { recorder, clock } = options;
   const { claimRef = {}, local } = volume.spec ?? {};
   const { namespace = '', name: claim = '' } = claimRef;
@@ -187,5 +186,5 @@ async function tryCopy(
   const tookSeconds = Math.ceil((clock.nowMs() - startMs) / 1000);
   const message = `copied as ${claim}@${id.slice(0, 8)} to ${repository.place} in ${tookSeconds} s, and checked`;
   recorder.record(claimRef, 'Normal', 'Copied', message);
-  return id;
+  return { id, place: repository.place };
 }

@@ -13,7 +13,7 @@ export interface S3Bucket {
 const XML = 'application/xml';
 
 /** @param accessKey whoever signs with another is refused; signatures are not checked */
-export async function startS3Bucket(accessKey: string): Promise<S3Bucket> {
+export async function startS3Bucket(accessKey: string, host = '127.0.0.1'): Promise<S3Bucket> {
   const objects = new Map<string, Buffer>();
   let isMade = false;
 
@@ -53,13 +53,13 @@ export async function startS3Bucket(accessKey: string): Promise<S3Bucket> {
   const server = createServer((request, response) => {
     answer(request, response).catch(() => response.destroy());
   });
-  server.listen(0, '127.0.0.1');
+  server.listen(0, host);
   await once(server, 'listening');
   const close = (): void => {
     server.close();
     server.closeAllConnections();
   };
-  return { url: `s3:http://127.0.0.1:${(server.address() as AddressInfo).port}/copies`, objects, close };
+  return { url: `s3:http://${host}:${(server.address() as AddressInfo).port}/copies`, objects, close };
 }
 
 function listing(objects: ReadonlyMap<string, Buffer>, prefix: string): string {

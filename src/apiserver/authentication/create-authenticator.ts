@@ -4,6 +4,7 @@ import { bearerAuthenticator, type TokenAuthenticator, unionTokenAuthenticator }
 import { bootstrapTokenAuthenticator } from './bootstrap-token-authenticator.ts';
 import { mappedTokens } from './identity-map.ts';
 import type { OutsideUsers } from './outside-tokens.ts';
+import { withoutRemovedBoards } from './removed-boards.ts';
 import { requestHeaderAuthenticator } from './request-header-authenticator.ts';
 import { serviceAccountAuthenticator } from './service-account-authenticator.ts';
 import type { TokenSigner } from './token-signer.ts';
@@ -41,7 +42,7 @@ export function createAuthenticator(options: AuthenticatorOptions): {
   ]);
   const proxies = requestHeader === undefined ? [] : [requestHeaderAuthenticator({ ...requestHeader, nowMs })];
   const authenticator = unionAuthenticator(
-    [...proxies, x509Authenticator(), bearerAuthenticator(tokens, audiences)],
+    [...proxies, withoutRemovedBoards(x509Authenticator(), registry), bearerAuthenticator(tokens, audiences)],
     outside?.isOpen,
   );
   return { authenticator, tokens };

@@ -26,6 +26,9 @@ export interface CardFlags {
   /** An image's path, or the name of one that we know. */
   readonly image: string;
   readonly suite?: string;
+  /** Path of a recovery file: the cards found the cluster that it holds. */
+  readonly restore?: string;
+  readonly passwordFile?: string;
 }
 
 /** Makes one image that of one board after another. */

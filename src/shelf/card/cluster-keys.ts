@@ -1,4 +1,5 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { initCluster, readControlKeys, readFirstTokens } from '../../bootstrap/authorities.ts';
@@ -6,10 +7,11 @@ import { localCertificates, renewLocalCertificates } from '../../bootstrap/board
 import { checkBoardConfig } from '../../bootstrap/board-config.ts';
 import { type BoardFiles, boardFiles } from '../../bootstrap/board-files.ts';
 import { proveServer } from '../../bootstrap/discovery.ts';
+import { adminKubeconfig } from '../../bootstrap/kubeconfig.ts';
+import { restoreFiles } from '../../bootstrap/restore-files.ts';
 import { formatToken } from '../../bootstrap/token.ts';
 import { readFileIfThere, writeFileAtomic } from '../../host/file.ts';
 import { publicKeyHash } from '../../pki/pki.ts';
-import { adminKubeconfig } from '../../bootstrap/kubeconfig.ts';
 import type { ShelfFile } from '../../settings/shelf-file.ts';
 
 /**
@@ -72,7 +74,9 @@ export async function keysOfCard(
   const config = { 'config.yaml': `role: ${role}\ntoken: "${formatToken(tokens[role])}"\n` };
   if (!isFounder) return config;
   const names = (await readdir(files.pki)).filter((name) => !name.startsWith('admin.'));
-  const paths = [files.tokens, ...names.map((name) => join(files.pki, name))];
+  // After `--restore`.
+  const store = [restoreFiles(files).packed].filter((path) => existsSync(path));
+  const paths = [files.tokens, ...store, ...names.map((name) => join(files.pki, name))];
   const texts = await Promise.all(
     paths.map(async (path) => [`founder/${relative(files.data, path)}`, await readFile(path, 'utf8')] as const),
   );
@@ -87,6 +91,8 @@ export async function wasFounded({ files }: ClusterKeys): Promise<boolean> {
 /** Remembers that a founder's card was written. */
 export async function rememberFounder({ files }: ClusterKeys, name: string): Promise<void> {
   await writeFileAtomic(files.tokensPublished, `${name}\n`);
+  // A card that is written years later must not bring this store back.
+  await rm(restoreFiles(files).packed, { force: true });
 }
 
 function apiAddresses({ api, boards }: ShelfFile): readonly string[] {

@@ -7,7 +7,7 @@ import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/r
 import { type ClaimPlace, placeOf } from './claim-place.ts';
 
 /** The objects that say where claims' data is. */
-interface ClaimObjects {
+export interface ClaimObjects {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly volumes: readonly PersistentVolume[];
   readonly nodes: readonly Node[];

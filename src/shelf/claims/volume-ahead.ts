@@ -6,9 +6,10 @@ import { isDeleting } from '../../api/object-facts.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf, claimNamesOf, classOfClaim, PROVISIONED_BY } from '../../api/persistent-volume.ts';
 import { claimOfVolume } from '../../api/remembered-claim.ts';
-import { ignoring, isReason } from '../../api/status.ts';
+import { ignoring } from '../../api/status.ts';
 import { COPY_ASKED, COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
+import { findObject } from '../../client/find-object.ts';
 import { persistentVolumeClaims, persistentVolumes, pods, storageClasses } from '../../client/resources.ts';
 
 /**
@@ -70,8 +71,9 @@ export function volumeAheadOf(
 export async function takeVolume(client: ApiClient, volume: PersistentVolume, silentBoard?: string): Promise<void> {
   const claim = claimOfVolume(volume);
   if (claim === undefined) throw new Error(`volume ${volume.metadata?.name} is reserved for no claim`);
+  const { namespace = '', name = '' } = claim.metadata ?? {};
   const volumeName = volume.metadata?.name ?? '';
-  const old = await findClaim(client, claim);
+  const old = await findObject(client, persistentVolumeClaims, { namespace, name });
   if (old?.spec?.volumeName === volumeName) return;
   if (old !== undefined) await deleteClaim(client, old, silentBoard);
   // A StatefulSet may have been faster.
@@ -102,19 +104,13 @@ export async function deleteClaim(
       .delete(pods, { namespace, name: metadata?.name ?? '' }, options)
       .catch(ignoring('NotFound', 'Conflict'));
   }
-  for (let waitedMs = 0; (await findClaim(client, claim))?.metadata?.uid === uid; waitedMs += LOOK_MS) {
+  for (
+    let waitedMs = 0;
+    (await findObject(client, persistentVolumeClaims, { namespace, name }))?.metadata?.uid === uid;
+    waitedMs += LOOK_MS
+  ) {
     if (waitedMs >= GONE_MS)
       throw new Error(`claim ${name} is still used: see kubectl describe pvc ${name} --namespace ${namespace}`);
     await sleep(LOOK_MS);
   }
-}
-
-async function findClaim(
-  client: ApiClient,
-  { metadata }: PersistentVolumeClaim,
-): Promise<PersistentVolumeClaim | undefined> {
-  return client.get(persistentVolumeClaims, metadata?.namespace ?? '', metadata?.name ?? '').catch((error: unknown) => {
-    if (isReason(error, 'NotFound')) return undefined;
-    throw error;
-  });
 }

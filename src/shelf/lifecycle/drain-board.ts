@@ -30,7 +30,7 @@ export async function setUnschedulable(client: ApiClient, name: string, unschedu
 }
 
 /** Asks again while no server answers: the one asked may have started a moment ago. @throws StatusError after a minute */
-async function answered<T>(ask: () => Promise<T>, clock: Clock): Promise<T> {
+export async function answered<T>(ask: () => Promise<T>, clock: Clock): Promise<T> {
   const endMs = clock.monotonicMs() + ANSWER_MS;
   for (;;) {
     try {

@@ -20,9 +20,9 @@ const RUNS_LOOKED_AT = 200;
 /** Copies of claims and of the store that fail, are late, or would be lost with the shelf. */
 export function copyProblems(shelf: Shelf): readonly Problem[] {
   return [
-    ...shelf.claims.flatMap((claim) => claimProblem(shelf, claim) ?? []),
-    ...readyControlBoards(shelf.nodes).flatMap((node) => storeProblem(node, shelf.nowMs) ?? []),
     ...[placeProblem(shelf) ?? []].flat(),
+    ...readyControlBoards(shelf.nodes).flatMap((node) => storeProblem(node, shelf.nowMs) ?? []),
+    ...shelf.claims.flatMap((claim) => claimProblem(shelf, claim) ?? []),
   ];
 }
 
@@ -30,7 +30,7 @@ function claimProblem(shelf: Shelf, claim: PersistentVolumeClaim): Problem | und
   const { namespace = '', name = '' } = claim.metadata ?? {};
   const { volume, home, node } = placeOf(claim, shelf);
   const [about, named] = [`claim ${namespace}/${name}`, `${name} --namespace ${namespace}`];
-  const { failure, warning, noFolder } = copyReportOf(node, volume?.metadata?.name ?? '');
+  const { failure, warning, noFolder, place } = copyReportOf(node, volume?.metadata?.name ?? '');
   const time = copyTimeOf(node, copiesOf(namespace, name));
   const last = lastSuccess(time, shelf.nowMs);
   if (volume !== undefined && noFolder !== undefined) {
@@ -39,6 +39,12 @@ function claimProblem(shelf: Shelf, claim: PersistentVolumeClaim): Problem | und
       : `bramble claim copies ${named}`;
     return { about, text: `it has no folder on ${home}: ${noFolder}`, next };
   }
+  if (home !== undefined && node === undefined)
+    return {
+      about,
+      text: `its data is on ${home}, which the cluster does not have any more`,
+      next: `bramble claim free ${named} --from-copy`,
+    };
   const never = whyNoCopies(claim, volume, shelf.nowMs);
   if (never !== undefined)
     return { about, text: `it is not copied (${last}): ${never}`, next: `kubectl edit pvc ${named}` };
@@ -46,6 +52,9 @@ function claimProblem(shelf: Shelf, claim: PersistentVolumeClaim): Problem | und
   if (volume === undefined || (schedule ?? annotationOf(claim, COPY_ASKED)) === undefined) return undefined;
   const next = `bramble claim copy ${named} --wait`;
   if (failure !== undefined) return { about, text: `its copy fails (${last}): ${failure}`, next };
+  const keeper = /^board (.*)$/.exec(place ?? '')?.[1];
+  if (keeper !== undefined && !shelf.nodes.some(({ metadata }) => metadata?.name === keeper))
+    return { about, text: `its last copy was on ${keeper}, which the cluster does not have any more`, next };
   if (schedule !== undefined && isLate(schedule, time, volume, shelf.nowMs))
     return { about, text: `its copy is late (${last})`, next };
   return warning === undefined ? undefined : { about, text: `its last copy had trouble: ${warning}`, next };
