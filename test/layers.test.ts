@@ -15,6 +15,7 @@ const PARTS = [
   'ingress',
   'provisioner',
   'health',
+  'autonomy',
 ];
 /** What the parts that act on a board may import. */
 const ON_BOARD = [...GROUND, 'client', 'host', 'wire'];
@@ -43,6 +44,7 @@ const LAYERS: Record<string, readonly string[]> = {
   ingress: [...ON_BOARD, 'pki'],
   provisioner: ON_BOARD,
   health: ON_BOARD,
+  autonomy: ON_BOARD,
   bootstrap: [...ON_BOARD, 'pki', 'store'],
   shelf: [...ON_BOARD, 'pki', 'images', 'bootstrap', 'provisioner', 'health'],
   dashboard: [...GROUND, 'client', 'wire', 'health', 'shelf'],
@@ -74,6 +76,7 @@ const PURE = [
   'proxy/{base-table,endpoint-choice,ruleset}.ts',
   'provisioner/choose-disk.ts',
   'health/health-rules.ts',
+  'autonomy/{pod-report,saved-kinds}.ts',
   'shelf/status/*.ts',
   'dashboard/{tiles,history/marks,history/day-record,server/gateway-rules}.ts',
   'network/{cni-config,masquerade-table,pod-routes}.ts',

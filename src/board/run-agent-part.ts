@@ -7,8 +7,7 @@ import type { Runtime } from '../host/cri/cri.ts';
 import { type LoadBalancerOptions, runLoadBalancer } from '../network/load-balancer/run-load-balancer.ts';
 import type { NetworkOptions } from '../network/run-network.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
-import { createInformerSet } from '../client/informer-set.ts';
-import { endpointSlices, nodes, serviceCidrs, services } from '../client/resources.ts';
+import { nodes, serviceCidrs, services } from '../client/resources.ts';
 import { HealthMetrics } from '../health/health-metrics.ts';
 import { runHealth } from '../health/run-health.ts';
 import { readStoreState } from '../health/store-state.ts';
@@ -28,6 +27,7 @@ import { runProxy } from '../proxy/run-proxy.ts';
 import { type Board, STORE_STATUS_URL } from './board.ts';
 import { consoleAudit } from './console-audit.ts';
 import { nodeClient, openApiServers } from './node-client.ts';
+import { openAutonomy } from './open-autonomy.ts';
 import { protectServices } from './protect-services.ts';
 import { addressWatch } from './watch-address.ts';
 
@@ -48,9 +48,10 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
   const servers = await openApiServers(board);
   const client = nodeClient(board, servers);
   const clock = systemClock;
-  const informers = createInformerSet(client, { clock, log });
+  const autonomy = await openAutonomy(board, client);
+  const { informers, client: saving } = autonomy;
   const peers = new PeerWatch({ clock, log: log.part('peers') });
-  const known = { endpointSlices: informers.of(endpointSlices), nodes: informers.of(nodes), nodeName: config.name };
+  const known = { endpointSlices: autonomy.endpointSlices, nodes: informers.of(nodes), nodeName: config.name };
   const shared = {
     ...known,
     peers,
@@ -67,10 +68,18 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
   const { promise: rulesReady, resolve: onRulesReady } = Promise.withResolvers<void>();
   const metrics = new HealthMetrics();
   const health = { client, nodes: shared.nodes, nodeName: config.name, metrics, root: '/', clock };
-  const policies = new PodPolicies({ ...shared, client, rulesLost, log: log.part('policy') });
+  const policies = new PodPolicies({
+    ...shared,
+    client: saving,
+    correctPods: (pods) => autonomy.correctPods(pods),
+    rulesLost,
+    log: log.part('policy'),
+  });
   const parts: KubeletParts = {
     ...defaultParts(channel, log.part('kubelet')),
     services: shared.services,
+    witnesses: autonomy.witnesses,
+    onView: (view) => autonomy.reportFrom(() => view.pods()),
     guardPod: async (pod, addresses, stop) => policies.guard(pod, addresses, stop),
   };
   const control =
@@ -80,9 +89,10 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
       [
         servers,
         informers,
+        autonomy,
         peers,
         policies,
-        { run: async (stop) => kubelet({ board, client, parts, metrics }, stop) },
+        { run: async (stop) => kubelet({ board, client: saving, parts, metrics }, stop) },
         { run: async (stop) => runHealth({ ...health, log: log.part('health') }, stop) },
         {
           run: async (stop) =>
@@ -91,7 +101,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
         {
           run: async (stop) => loadBalancer(board, client, { ...shared, rulesLost, rulesReady }, stop),
         },
-        { run: async (stop) => network(board, client, parts.runtime, { ...shared, rulesLost }, stop) },
+        { run: async (stop) => network(board, saving, parts.runtime, { ...shared, rulesLost }, stop) },
         {
           run: async (stop) => runProvisioner({ ...volumeOptions(board, parts.runtime), client, control }, stop),
         },
@@ -163,6 +173,8 @@ async function kubelet({ board, client, parts, metrics }: KubeletNeeds, signal: 
       taints: config.taints,
       watchdogSeconds: config.watchdogSeconds,
       reserved: { memoryBytes: RESERVED_MEMORY_BYTES[config.role] },
+      imageFallback: config.imageFallback,
+      pullAhead: config.pullAhead,
       allowedUnsafeSysctls: config.allowedUnsafeSysctls,
       ...(config.evictionHard === undefined ? {} : { evictionHard: parseThresholds(config.evictionHard) }),
       clusterDns: [dnsServiceAddress(config.serviceCidr)],

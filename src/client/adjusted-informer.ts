@@ -51,8 +51,8 @@ export class AdjustedInformer<T extends KubeObject> implements Informer<T> {
     return () => this.#handlers.delete(handler);
   }
 
-  async synced(signal: AbortSignal): Promise<void> {
-    return this.#source.synced(signal);
+  async synced(...args: Parameters<Informer<T>['synced']>): Promise<void> {
+    return this.#source.synced(...args);
   }
 
   async run(signal: AbortSignal): Promise<void> {

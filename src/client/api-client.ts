@@ -24,6 +24,17 @@ export interface ListOptions {
   readonly signal?: AbortSignal;
 }
 
+/** Which objects of a kind a cache holds. */
+export type ListScope = Pick<ListOptions, 'namespace' | 'labelSelector' | 'fieldSelector'>;
+
+/** A copy of a cache that outlives its process. */
+export interface SavedList<T extends KubeObject> {
+  /** Settles with the copy, if there is one, when the API has had its time. Aborted by the API's first list. */
+  recall(signal: AbortSignal): Promise<readonly T[] | undefined>;
+  /** Called after the API's first list, and after each change from then on. */
+  keep(objects: () => readonly T[]): void;
+}
+
 /** What to watch, from which version on; as the query parameters of the API. */
 export interface WatchOptions {
   readonly namespace?: string;
@@ -59,6 +70,8 @@ export interface Patch {
  * ServiceUnavailable when no server answers and the request has had no effect, Timeout when it may have had one.
  */
 export interface ApiClient {
+  /** The copy of a list that this client keeps on the disk, for informers. */
+  savedList?<T extends KubeObject>(resource: Resource<T>, scope: ListScope): SavedList<T> | undefined;
   get<T extends KubeObject>(resource: Resource<T>, namespace: string, name: string, options?: GetOptions): Promise<T>;
   /** The items carry apiVersion and kind, which servers leave out of lists. */
   list<T extends KubeObject>(resource: Resource<T>, options?: ListOptions): Promise<ListOf<T>>;

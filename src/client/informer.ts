@@ -2,7 +2,7 @@ import type { KubeObject } from '../api/objects.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
 import { createLog, type Log } from '../process/log.ts';
 import { unlessAborted } from '../process/until-aborted.ts';
-import type { ApiClient, Resource } from './api-client.ts';
+import type { ApiClient, Resource, SavedList } from './api-client.ts';
 import { IndexedCache, type IndexFunction } from './indexed-cache.ts';
 import { runReflector } from './reflector.ts';
 import { shareParts } from './share-parts.ts';
@@ -28,8 +28,8 @@ export interface Informer<T extends KubeObject> {
   addIndex(name: string, of: IndexFunction<T>): void;
   /** Tells of each change after this call; of what is already there first, as additions. Returns how to stop it. */
   onChange(handler: ChangeHandler<T>): () => void;
-  /** Settles when the first list is in. Rejects when aborted. */
-  synced(signal: AbortSignal): Promise<void>;
+  /** Settles when the first list is in, which may be a saved one unless `fromApi` is set. Rejects when aborted. */
+  synced(signal: AbortSignal, options?: { readonly fromApi: true }): Promise<void>;
   /** Lists and watches until aborted. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -67,7 +67,10 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
   readonly #cache: IndexedCache<T>;
   readonly #handlers = new Set<ChangeHandler<T>>();
   readonly #firstList = Promise.withResolvers<undefined>();
+  readonly #firstApiList = Promise.withResolvers<undefined>();
   readonly #log: Log;
+  /** Has the cache saved; set by the API's first list. */
+  #keep: (() => void) | undefined;
   #version = 0;
 
   constructor(client: ApiClient, resource: Resource<T>, options: InformerOptions<T>) {
@@ -76,6 +79,7 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
     this.#options = options;
     this.#log = options.log ?? createLog('informer');
     this.#cache = new IndexedCache<T>((before, now) => {
+      this.#keep?.();
       for (const handler of this.#handlers) this.#call(handler, before, now);
     });
     for (const [name, of] of Object.entries(options.indexers ?? {})) this.#cache.addIndex(name, of);
@@ -99,24 +103,28 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
     return () => this.#handlers.delete(handler);
   }
 
-  async synced(signal: AbortSignal): Promise<void> {
+  async synced(signal: AbortSignal, options?: { readonly fromApi: true }): Promise<void> {
     signal.throwIfAborted();
-    await unlessAborted(this.#firstList.promise, signal);
+    await unlessAborted((options === undefined ? this.#firstList : this.#firstApiList).promise, signal);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { namespace, labelSelector, fieldSelector, transform = dropManagedFields } = this.#options;
     const cache = this.#cache;
+    const scope = {
+      ...(namespace === undefined ? {} : { namespace }),
+      ...(labelSelector === undefined ? {} : { labelSelector }),
+      ...(fieldSelector === undefined ? {} : { fieldSelector }),
+    };
+    const saved = this.#client.savedList?.(this.#resource, scope);
+    const listed = new AbortController();
+    if (saved !== undefined) void this.#recall(saved, AbortSignal.any([signal, listed.signal]));
     let latest: T | undefined;
     await runReflector<T>(
       {
         client: this.#client,
         resource: this.#resource,
-        scope: {
-          ...(namespace === undefined ? {} : { namespace }),
-          ...(labelSelector === undefined ? {} : { labelSelector }),
-          ...(fieldSelector === undefined ? {} : { fieldSelector }),
-        },
+        scope,
         sink: {
           moved: (resourceVersion) => (this.#version = Number(resourceVersion)),
           slim: (object) => {
@@ -128,8 +136,12 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
             return latest;
           },
           replace: (objects) => {
+            listed.abort();
+            this.#keep = saved && (() => saved.keep(() => cache.list()));
             cache.replace(objects);
+            this.#keep?.();
             this.#firstList.resolve(undefined);
+            this.#firstApiList.resolve(undefined);
           },
           put: (object) => cache.put(object),
           remove: (namespace, name, last) => cache.remove(namespace, name, last),
@@ -141,6 +153,14 @@ class ReflectedCache<T extends KubeObject> implements Informer<T> {
       },
       signal,
     );
+  }
+
+  /** Fills the cache from the saved list, unless the API is quicker. Never throws. */
+  async #recall(saved: SavedList<T>, signal: AbortSignal): Promise<void> {
+    const objects = await saved.recall(signal).catch(() => undefined);
+    if (objects === undefined || signal.aborted) return;
+    this.#cache.replace(objects);
+    this.#firstList.resolve(undefined);
   }
 
   /** One handler's fault must neither starve the others nor make the reflector list again. */

@@ -34,6 +34,7 @@ import { createRespreadController } from './nodes/respread.ts';
 import { createRootCaController } from './identity/root-ca.ts';
 import { createServiceAccountController } from './identity/service-account.ts';
 import { createServiceRangeController } from './services/service-range.ts';
+import { createStandbyImagesController } from './nodes/standby-images.ts';
 import { createStatefulSetController } from './workloads/stateful-set.ts';
 import { createStorageMigrator } from './objects/storage-migrator.ts';
 import { createTaintEvictionController } from './nodes/taint-eviction.ts';
@@ -88,6 +89,7 @@ export function allControllers(settings: ControllerSettings): readonly Entry[] {
     ['node-lifecycle-controller', 'node-controller', createNodeLifecycleController(settings.probe)],
     ['taint-eviction-controller', 'node-controller', createTaintEvictionController(settings.probe)],
     ['respread-controller', 'node-controller', createRespreadController],
+    ['standby-images-controller', 'node-controller', createStandbyImagesController],
     ['pod-garbage-collector-controller', 'pod-garbage-collector', createPodGarbageCollector],
     ['garbage-collector-controller', 'generic-garbage-collector', createGarbageCollector],
     ['persistentvolume-binder-controller', 'persistent-volume-binder', createVolumeBinder],

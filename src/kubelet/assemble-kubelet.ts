@@ -1,5 +1,7 @@
+import { join } from 'node:path';
 import type { ObjectReference, Pod } from '../api/objects.ts';
 import { isPodTerminal } from '../api/pod-facts.ts';
+import { standbyImagesOf } from '../api/standby-images.ts';
 import type { EventRecorder } from '../client/event-recorder.ts';
 import { createInformer } from '../client/informer.ts';
 import { nodes, pods, runtimeClasses, serviceAccountTokens, services } from '../client/resources.ts';
@@ -16,6 +18,7 @@ import { PodDevices } from './devices/pod-devices.ts';
 import { GoBackoff } from './go-backoff.ts';
 import { ImagePuller } from './image/image-puller.ts';
 import { readPullSecrets } from './image/read-pull-secrets.ts';
+import { registryAnswers } from './image/registry-reach.ts';
 import { Kubelet } from './kubelet.ts';
 import type { KubeletDeps } from './kubelet-deps.ts';
 import type { CompleteKubeletOptions } from './kubelet-options.ts';
@@ -30,6 +33,7 @@ import { allocatable } from './node/node-object.ts';
 import type { NodeEvent } from './node/node-events.ts';
 import { NodeLease } from './node/node-lease.ts';
 import { NodeReporter } from './node/node-reporter.ts';
+import { solePodRecordsIn } from './node/sole-pod-records.ts';
 import { SolePods } from './node/sole-pods.ts';
 import { ObjectCache } from './object-cache.ts';
 import { labelRefusal, refusal, resizeRefusal } from './pod-admission.ts';
@@ -100,6 +104,7 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
       known: async (signal) => health.asked(signal),
       problems,
       pressures: () => eviction.pressures,
+      standby: () => standbyImagesOf(reporter.node),
       devices: () => devices.counts(),
     }),
     emit,
@@ -126,14 +131,17 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
     clock,
     log,
     timer: parts.restartTimer,
+    records: solePodRecordsIn(join(options.rootDir, 'sole-pods')),
+    witnesses: parts.witnesses,
     watchdogSeconds: options.watchdogSeconds,
-    podsKnown: async (signal) => podInformer.synced(signal),
+    podsKnown: async (signal) => podInformer.synced(signal, { fromApi: true }),
     lease: () => lease,
     kubelet: () => kubelet,
   });
   const lease = makeLease(context, reporter, solePods);
   const deps: KubeletDeps = makeDeps(context, {
     hold: async (pod, signal) => solePods.hold(pod, signal),
+    letGo: async (uid) => solePods.letGo(uid),
     health,
     devices,
     refusal: (pod) => eviction.refusal(pod),
@@ -156,7 +164,6 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
 function makeLease({ parts, options }: KubeletContext, reporter: NodeReporter, solePods: SolePods): NodeLease {
   const { client, nodeName, leaseDurationSeconds: durationSeconds } = options;
   const { clock, log } = parts;
-  const solePodsEndWithin = solePods.endWithin;
   return new NodeLease({
     client,
     nodeName,
@@ -165,7 +172,7 @@ function makeLease({ parts, options }: KubeletContext, reporter: NodeReporter, s
     node: () => reporter.node,
     durationSeconds,
     renewMs: durationSeconds * 250,
-    ...(solePodsEndWithin === undefined ? {} : { solePodsEndWithin }),
+    annotations: () => solePods.leaseAnnotations(),
   });
 }
 
@@ -175,7 +182,10 @@ function aboutNode(name: string): ObjectReference {
 }
 
 /** What the dependencies ask back from what is put together after them. */
-interface Later extends Pick<KubeletDeps, 'devices' | 'hold' | 'node' | 'services' | 'servicesSynced' | 'evictions'> {
+interface Later extends Pick<
+  KubeletDeps,
+  'devices' | 'hold' | 'letGo' | 'node' | 'services' | 'servicesSynced' | 'evictions'
+> {
   readonly health: RuntimeHealth;
   readonly pods: () => readonly Pod[];
   readonly podByUid: (uid: string) => Pod | undefined;
@@ -193,7 +203,8 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
   const objects = new ObjectCache(client, clock);
   const probeResults = new ProbeResultStore();
   const probeCounts = new ProbeCounts();
-  const puller = new ImagePuller({ images, clock, events });
+  const fallback = { standby: () => standbyImagesOf(later.node()), registryAnswers };
+  const puller = new ImagePuller({ images, clock, events, ...(options.imageFallback ? { fallback } : {}) });
   const deviceDrivers = new DeviceDrivers();
   const volumes = parts.createVolumes({
     deviceDrivers,
@@ -244,6 +255,7 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
     probeCounts,
     devices: later.devices,
     hold: later.hold,
+    letGo: later.letGo,
     evictions: later.evictions,
     containerMetrics: new ContainerMetrics(metrics.registry),
     runtimeMetrics: async () => metrics.registry.metrics(),

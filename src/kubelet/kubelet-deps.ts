@@ -74,6 +74,8 @@ export interface KubeletDeps {
   refuseByLabels(pod: Pod, signal: AbortSignal): Promise<Refusal | undefined>;
   /** Settles when the pod may be started: one that must never run twice waits for the cluster. @throws when it may not */
   hold(pod: Pod, signal: AbortSignal): Promise<void>;
+  /** The pod has ended for good: awaited before the API hears of it. */
+  letGo(uid: string): Promise<void>;
   /** Why a running pod cannot have what its spec asks for now. */
   refuseResize(pod: Pod, signal: AbortSignal): Promise<ResizeRefusal | undefined>;
 }

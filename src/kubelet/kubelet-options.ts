@@ -39,6 +39,10 @@ export interface KubeletOptions {
   readonly leaseDurationSeconds?: number;
   /** Seconds until hardware restarts a board whose systemd hangs; 0, the default, when nothing does. */
   readonly watchdogSeconds?: number;
+  /** Starts a container with the image that it ran last when its registry is out of reach. */
+  readonly imageFallback?: boolean;
+  /** Pulls the images of pods that would move to this board. */
+  readonly pullAhead?: boolean;
   readonly statusCheckMs?: number;
   readonly statusReportMs?: number;
   readonly containerLogSizeMax?: number;
@@ -83,6 +87,8 @@ const DEFAULTS = {
   podsMax: 110,
   leaseDurationSeconds: 16,
   watchdogSeconds: 0,
+  imageFallback: false,
+  pullAhead: false,
   statusCheckMs: 10_000,
   statusReportMs: 300_000,
   containerLogSizeMax: 10 << 20,

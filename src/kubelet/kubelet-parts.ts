@@ -1,4 +1,5 @@
 import type { Pod, Service } from '../api/objects.ts';
+import type { Witnesses } from '../api/sole-pod.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { Informer } from '../client/informer.ts';
 import type { Clock } from '../process/clock.ts';
@@ -24,6 +25,10 @@ export interface KubeletParts {
   /** Settles when the network holds the pod of these addresses to its policies: no container of it starts before. */
   readonly guardPod?: (pod: Pod, addresses: readonly string[], signal: AbortSignal) => Promise<void>;
   readonly restartTimer: RestartTimer;
+  /** Other boards, which keep sole pods running while the API is away. */
+  readonly witnesses?: Witnesses;
+  /** Given the core before it runs. */
+  readonly onView?: (view: KubeletView) => void;
   /** Serves port 10250 until aborted. */
   runServer(view: KubeletView, options: KubeletServerOptions, client: ApiClient, signal: AbortSignal): Promise<void>;
 }

@@ -269,11 +269,13 @@ export class Kubelet implements KubeletView {
     return this.pods().filter((pod) => podUid(pod) !== uid && !isPodTerminal(pod));
   }
 
-  /** Once all pods are known: before, those that run would look like orphans. */
+  /** Once the API has listed all pods: before, those that run would look like orphans. */
   async #housekeep(signal: AbortSignal): Promise<void> {
-    const known = Promise.all([this.#options.pods.synced(signal), this.#staticPodsRead.promise]);
+    const known = Promise.all([this.#options.pods.synced(signal, { fromApi: true }), this.#staticPodsRead.promise]);
     await unlessAborted(known, signal).catch(() => undefined);
-    if (!signal.aborted) await this.#housekeeping.run(signal);
+    if (signal.aborted) return;
+    this.#workers.retryAll(); // pods that started from the disk may be waiting for the API
+    await this.#housekeeping.run(signal);
   }
 }
 

@@ -129,6 +129,7 @@ export class PodSyncer {
     deps.probes.removePod(podUid(pod));
     const stopped = await this.#read(pod, signal);
     if (hasRunning(stopped)) throw new Error(`containers of ${describePod(pod)} run after they were stopped`);
+    await deps.letGo(podUid(pod));
     // The sandbox's address is gone; the status keeps the one that the pod had.
     this.#report(pod, { ...stopped, ips: this.#ipsBefore(pod, runtimePod) }, true, end.verdict);
   }

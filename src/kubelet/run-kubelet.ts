@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { standbyImagesOf } from '../api/standby-images.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
 import { readBoard } from '../host/board.ts';
 import type { RuntimeVersion } from '../host/cri/cri.ts';
@@ -9,6 +10,8 @@ import type { Runnable } from '../process/run-together.ts';
 import { assembleKubelet } from './assemble-kubelet.ts';
 import type { AssembledKubelet } from './assemble-kubelet.ts';
 import { runLogRotation } from './container/container-logs.ts';
+import { imagesUsage } from './eviction/make-eviction.ts';
+import { runPullAhead } from './image/pull-ahead.ts';
 import { completeOptions } from './kubelet-options.ts';
 import type { CompleteKubeletOptions, KubeletOptions } from './kubelet-options.ts';
 import type { KubeletParts } from './kubelet-parts.ts';
@@ -35,6 +38,7 @@ export async function runKubeletWith(own: KubeletParts, given: KubeletOptions, s
   const board = await readBoard({ root: '/', storage: rootDir });
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log });
   const assembled = assembleKubelet({ parts, options, board, version, recorder, metrics });
+  parts.onView?.(assembled.kubelet);
   await assembled.deps.cgroups.ensureRoot();
   log.info('the kubelet starts', { node: nodeName, runtime: `${version.name} ${version.version}` });
   await runTogether([recorder, assembled.kubelet, ...assembled.others, ...loops(parts, options, assembled)], signal);
@@ -78,7 +82,13 @@ function loops(
 ): readonly Runnable[] {
   const { runtime, clock, log } = parts;
   const { client, containerLogSizeMax: sizeMax, containerLogFilesMax: filesMax, podLogsDir } = options;
+  const ahead = {
+    images: parts.images,
+    standby: () => standbyImagesOf(options.pullAhead ? reporter.node : undefined),
+    usedShare: async (signal: AbortSignal) => (await imagesUsage(parts, signal)).usedShare,
+  };
   return [
+    { run: async (signal) => runPullAhead({ ...ahead, clock, log: log.part('images') }, signal) },
     { run: async (signal) => runLogRotation({ runtime, clock, log, sizeMax, filesMax, podLogsDir }, signal) },
     { run: async (signal) => runPodCidr({ runtime, clock, log, node: () => reporter.node }, signal) },
     { run: async (signal) => parts.runServer(kubelet, options.server, client, signal) },

@@ -168,6 +168,27 @@ export const SETTINGS = {
     default: true,
     about: 'Whether administrators can open a root shell on the board, in the page or by `bramble board console`.',
   },
+  saveSecrets: {
+    scope: 'board',
+    type: is.BOOLEAN,
+    default: true,
+    about:
+      "Keeps the Secrets and tokens of the board's pods on its card, encrypted. Without them, pods that need a Secret wait for the API after a boot.",
+  },
+  imageFallback: {
+    scope: 'board',
+    type: is.BOOLEAN,
+    default: true,
+    about:
+      'Starts a container with the image that it ran last when its registry is out of reach, even with `imagePullPolicy: Always`. Switch it off where boards reach registries only through a mirror or proxy.',
+  },
+  pullAhead: {
+    scope: 'board',
+    type: is.BOOLEAN,
+    default: true,
+    about:
+      "Pulls the public images of pods that would move to this board, while the images' disk is less than 70 % full.",
+  },
   restartSeconds: {
     scope: 'board',
     type: is.whole(0, 86_400),

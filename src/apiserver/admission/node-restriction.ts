@@ -5,7 +5,7 @@ import { forbidden, isReason } from '../../api/status.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
 import type { AuthorizationAttributes, Authorizer } from '../authorization/authorizer.ts';
 import { nodeNameOf } from '../authorization/node-identity.ts';
-import { referencesOf } from '../authorization/pod-references.ts';
+import { referencesOf } from '../../api/pod-references.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
 import { restrictNode } from './restrict-node.ts';
 import { needsTokenFor } from './token-audiences.ts';

@@ -1,6 +1,6 @@
 import type { PersistentVolume, Pod } from '../../api/objects.ts';
 import type { Observer, RegistryAccess } from '../registry/registry-access.ts';
-import { referencesOf } from './pod-references.ts';
+import { referencesOf } from '../../api/pod-references.ts';
 import { VolumeGraph } from './volume-graph.ts';
 
 /**

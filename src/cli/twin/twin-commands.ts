@@ -95,10 +95,13 @@ function registerApiServer(program: Command): void {
     .option('--requestheader-allowed-names <names>', 'common names of front proxies, separated by commas', '')
     .option('--proxy-client-cert-file <file>', 'identity towards the servers behind APIServices')
     .option('--proxy-client-key-file <file>', 'its key')
-    .option('--default-not-ready-toleration-seconds <seconds>', 'how long pods bear with a node that is not ready (30)')
+    .option(
+      '--default-not-ready-toleration-seconds <seconds>',
+      'how long pods bear with a node that is not ready (30; pods of Jobs and others 300)',
+    )
     .option(
       '--default-unreachable-toleration-seconds <seconds>',
-      'how long pods bear with a node that is silent (2; with data 8)',
+      'how long pods bear with a node that is silent (2 to 300, by the pod)',
     );
   addSharedServerFlags(command).action((flags: ApiServerFlags) =>
     runPart('apiserver', async (_log, signal) => {

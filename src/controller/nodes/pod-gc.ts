@@ -9,7 +9,8 @@ import { readyStatus } from './node-health.ts';
 import { type ControllerContext, type CreateController } from '../controller.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
 import { textOrder } from '../../api/text-order.ts';
-import { SolePodRelease } from './sole-pod-release.ts';
+import { runSolePodWatch } from './sole-pod-watch.ts';
+import { byNodeName } from './node-name-index.ts';
 
 const PERIOD_MS = 20_000;
 /** A Node must be missing this long before its pods are given up (upstream's quarantine). */
@@ -20,17 +21,18 @@ const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 /** Deletes pods that no kubelet will ever delete: of Nodes that are gone, never bound, or out of service; and old ended ones. */
 export const createPodGarbageCollector: CreateController = (context): Runnable => {
-  const podInformer = context.informers.of(pods);
+  const podInformer = context.informers.of(pods, { node: byNodeName });
   const nodeInformer = context.informers.of(nodes);
-  const release = new SolePodRelease(context);
   return {
     run: async (signal) => {
       const missing = new Map<string, number>();
       await Promise.all([podInformer.synced(signal), nodeInformer.synced(signal)]);
+      const watching = runSolePodWatch(context, { nodes: nodeInformer.lister, pods: podInformer.lister }, signal);
       while (!signal.aborted) {
         await collect(missing, signal);
         await pause(context.clock, PERIOD_MS, signal);
       }
+      await watching;
     },
   };
 
@@ -41,7 +43,6 @@ export const createPodGarbageCollector: CreateController = (context): Runnable =
     for (const name of missing.keys()) if (!named.has(name)) missing.delete(name);
     for (const name of named) {
       const node = nodeInformer.lister.get('', name);
-      if (node === undefined || readyStatus(node) === 'True') release.forget(name);
       if (node !== undefined) missing.delete(name);
       else if (!missing.has(name)) missing.set(name, nowMs);
     }
@@ -62,7 +63,6 @@ export const createPodGarbageCollector: CreateController = (context): Runnable =
     const node = nodeInformer.lister.get('', name);
     const isStranded = isDeleting(pod) && (name === '' || (node !== undefined && isOutOfService(node)));
     if (isStranded) return forceDelete(context, pod, signal);
-    if (isDeleting(pod) && node !== undefined && readyStatus(node) !== 'True') return release.release(pod, signal);
     if (!isHomeless || !(await isGone(context, name, signal))) return;
     context.log.info('collecting a pod', { namespace: pod.metadata?.namespace, name: pod.metadata?.name });
     const why = { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' };

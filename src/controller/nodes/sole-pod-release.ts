@@ -1,15 +1,24 @@
 import { isDeleting } from '../../api/object-facts.ts';
 import type { PersistentVolume, Pod } from '../../api/objects.ts';
-import { isOnOneBoard, isSole, solePodsEndWithin } from '../../api/sole-pod.ts';
+import {
+  CLOCK_DRIFT,
+  consentsNeeded,
+  GIVEN_UP,
+  isOnOneBoard,
+  isSole,
+  listIn,
+  RELEASING,
+  releasingOf,
+  solePodsEndWithin,
+  WITNESSES,
+} from '../../api/sole-pod.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { claimedVolumes } from '../../client/claimed-volumes.ts';
 import { leases, nodes, pods } from '../../client/resources.ts';
 import { uniqueVolumeName } from '../volumes/attach-plan.ts';
 import type { ControllerContext } from '../controller.ts';
 
-/** Clocks of boards drift by less, and so do ours. */
-const DRIFT = 1.01;
-const SLACK_MS = 5_000;
+const SLACK_MS = 2_000;
 
 /**
  * Deletes pods that must never run twice from boards that are lost, once their board has ended them for certain (README.md,
@@ -39,7 +48,9 @@ export class SolePodRelease {
     const pod = await client.get(pods, namespace, name, { signal }).catch(notFound);
     if (pod === undefined || pod.metadata?.uid !== uid || !isDeleting(pod)) return;
     const volumes = await claimedVolumes(client, pod, signal);
-    if (volumes.some(isOnOneBoard) || !(await this.#hasEnded(board, signal))) return;
+    if (volumes.some(isOnOneBoard)) return;
+    const { seconds, isOver } = await this.lookAt(board, signal);
+    if (seconds === undefined || !(await this.#isGivenUp(pod, seconds, signal)) || !isOver) return;
     await this.#noteUnmounted(board, volumes, signal);
     const { resourceVersion = '' } = pod.metadata ?? {};
     log.info('a lost board has ended a pod, which may start elsewhere', { pod: `${namespace}/${name}`, board });
@@ -61,8 +72,27 @@ export class SolePodRelease {
     await client.patch(nodes, { namespace: '', name }, { type: 'merge', body }, { subresource: 'status', signal });
   }
 
-  /** Whether the board has been silent for longer than it lets such pods run without the cluster. */
-  async #hasEnded(board: string, signal: AbortSignal): Promise<boolean> {
+  /** Asks the pod's witnesses to give it up. True when too few are left who could vouch for it. */
+  async #isGivenUp(pod: Pod, seconds: number, signal: AbortSignal): Promise<boolean> {
+    const { client } = this.#context;
+    const witnesses = listIn(pod, WITNESSES);
+    if (witnesses === undefined) return true;
+    const [uid, name] = [pod.metadata?.uid ?? '', pod.spec?.nodeName ?? ''];
+    if (releasingOf(await client.get(nodes, '', name, { signal })).get(uid) !== seconds) {
+      const body = { metadata: { annotations: { [`${RELEASING}${uid}`]: `${seconds}` } } };
+      await client.patch(nodes, { namespace: '', name }, { type: 'merge', body }, { signal });
+    }
+    const consents = async (witness: string): Promise<boolean> => {
+      const lease = await client.get(leases, 'kube-node-lease', witness, { signal }).catch(notFound);
+      // A board that was removed vouches for nobody, nor does one whose Lease has no such list.
+      if (lease !== undefined) return listIn(lease, GIVEN_UP)?.includes(uid) ?? true;
+      return (await client.get(nodes, '', witness, { signal }).catch(notFound)) === undefined;
+    };
+    return (await Promise.all(witnesses.map(consents))).filter(Boolean).length >= consentsNeeded(witnesses.length);
+  }
+
+  /** Reads the board's promise, and whether it has been silent for longer than that since the first look. */
+  async lookAt(board: string, signal: AbortSignal): Promise<{ seconds: number | undefined; isOver: boolean }> {
     const { client, clock } = this.#context;
     const askedMs = clock.monotonicMs(); // what is read is as it was then, or later
     const lease = await client.get(leases, 'kube-node-lease', board, { signal }).catch(notFound);
@@ -71,9 +101,9 @@ export class SolePodRelease {
     const seen = this.#seen.get(board);
     if (seen?.version !== version) {
       this.#seen.set(board, { version, sinceMs: clock.monotonicMs() });
-      return false;
+      return { seconds, isOver: false };
     }
-    return seconds !== undefined && askedMs - seen.sinceMs >= seconds * 1000 * DRIFT + SLACK_MS;
+    return { seconds, isOver: askedMs - seen.sinceMs >= (seconds ?? Infinity) * 1000 * CLOCK_DRIFT + SLACK_MS };
   }
 }
 

@@ -1,7 +1,7 @@
 import { evictionTimeMs, isDisrupted } from '../../api/eviction-rules.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { Node, Pod, Taint } from '../../api/objects.ts';
-import { claimNamesOf } from '../../api/persistent-volume.ts';
+import { cachedVolumes } from '../../client/claimed-volumes.ts';
 import { disruptPod } from '../../client/disrupt-pod.ts';
 import { referenceTo } from '../../client/event-recorder.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.ts';
@@ -50,13 +50,8 @@ function taintEviction(context: ControllerContext, probe: Probe): Runnable {
     }
     return last.lives;
   };
-  const isPinned = (pod: Pod): boolean => {
-    const claimed = [...claimNamesOf(pod).values()].flatMap((claim) => {
-      const volumeName = claims.lister.get(pod.metadata?.namespace ?? '', claim)?.spec?.volumeName;
-      return volumes.lister.get('', volumeName ?? '') ?? [];
-    });
-    return !canMove(pod, claimed, nodeInformer.lister.list());
-  };
+  const isPinned = (pod: Pod): boolean =>
+    !canMove(pod, cachedVolumes(claims.lister, volumes.lister, pod), nodeInformer.lister.list());
   /** How long a pod whose tolerations have ended is spared; undefined when it must go. */
   const reprieveMs = async (pod: Pod, node: Node): Promise<number | undefined> => {
     const nowMs = context.clock.nowMs();

@@ -20,13 +20,19 @@ interface Around {
 /** What removes images as the file system that they are on fills up. */
 export function makeImageGarbage(parts: KubeletParts, emit: (event: NodeEvent) => void): ImageGarbage {
   const { runtime, images, clock, log } = parts;
-  const usage = async (signal: AbortSignal): Promise<{ usedShare: number; totalBytes: number }> => {
-    const [store] = await images.filesystems(signal);
-    if (store === undefined) return { usedShare: 0, totalBytes: 0 };
-    const { availableBytes, capacityBytes } = await readRoom(store.mountpoint);
-    return { usedShare: 1 - availableBytes / capacityBytes, totalBytes: capacityBytes };
-  };
+  const usage = async (signal: AbortSignal): ReturnType<typeof imagesUsage> => imagesUsage(parts, signal);
   return new ImageGarbage({ runtime, images, clock, log: log.part('images'), usage, emit });
+}
+
+/** How full the images' file system is, 0 to 1, and its size. */
+export async function imagesUsage(
+  { images }: KubeletParts,
+  signal: AbortSignal,
+): Promise<{ usedShare: number; totalBytes: number }> {
+  const [store] = await images.filesystems(signal);
+  if (store === undefined) return { usedShare: 0, totalBytes: 0 };
+  const { availableBytes, capacityBytes } = await readRoom(store.mountpoint);
+  return { usedShare: 1 - availableBytes / capacityBytes, totalBytes: capacityBytes };
 }
 
 /** The eviction manager over the board as it is. */

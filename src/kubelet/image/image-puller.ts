@@ -6,15 +6,18 @@ import type { SandboxConfig } from '../../host/cri/cri-config.ts';
 import { unlessAborted } from '../../process/until-aborted.ts';
 import { goMilliseconds } from '../go-duration.ts';
 import { GoBackoff } from '../go-backoff.ts';
-import { defaultPullPolicy, withDefaultTag } from '../../api/image-name.ts';
+import { defaultPullPolicy, fullImageName, withDefaultTag } from '../../api/image-name.ts';
 import type { EventSink } from '../pod-events.ts';
 import { podUid } from '../pod-identity.ts';
 import { pullCredentials } from './pull-credentials.ts';
+import { isOutOfReach } from './registry-reach.ts';
 import { StartError } from '../container/start-error.ts';
 
 /** Failed pulls are tried again after 10 s, doubling to 5 min. */
 const BACKOFF_INITIAL_MS = 10_000;
 const BACKOFF_MAX_MS = 300_000;
+/** A pull that takes longer is either fetching layers or waiting in vain: a knock at the registry tells which. */
+const PATIENCE_MS = 3_000;
 /** Messages of failed pulls kept for the back-off's text. */
 const MESSAGES_MAX = 1000;
 
@@ -28,6 +31,12 @@ interface PullerOptions {
   readonly images: Images;
   readonly clock: Clock;
   readonly events: EventSink;
+  /** Absent: a container whose registry is out of reach waits for it, as upstream. */
+  readonly fallback?: {
+    /** The digests that run on other boards, by the images' full names. */
+    readonly standby: () => ReadonlyMap<string, string>;
+    readonly registryAnswers: (image: string) => Promise<boolean>;
+  };
 }
 
 /** Gets images, one pull at a time: an SD card that writes two at once is slower than one after the other. */
@@ -73,7 +82,9 @@ export class ImagePuller {
       this.#emit(pod, container, 'Warning', 'ErrImageNeverPull', message);
       throw new StartError('ErrImageNeverPull', message);
     }
-    return this.#pull({ pod, container, name, secrets, sandbox }, signal);
+    const request = { pod, container, name, secrets, sandbox };
+    const known = await this.#lastKnown(request, present, signal);
+    return known === undefined ? this.#pull(request, signal) : this.#pullOrFallBack(request, known, signal);
   }
 
   /** When the back-off of the container's image ends, in ms from now; 0 when it is not held back. */
@@ -90,6 +101,41 @@ export class ImagePuller {
       this.#emit(pod, container, 'Warning', 'InspectFailed', message);
       throw new StartError('ImageInspectError', message, { cause: error });
     }
+  }
+
+  /** The image that the container ran last, here or else on another board, if this board has it. */
+  async #lastKnown(
+    { pod, container, name }: PullRequest,
+    present: RuntimeImage | undefined,
+    signal: AbortSignal,
+  ): Promise<RuntimeImage | undefined> {
+    const { fallback } = this.#options;
+    if (fallback === undefined) return undefined;
+    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+    const own = statuses.find((one) => one.name === container.name && fullImageName(one.image) === fullImageName(name));
+    const ran = own?.imageID ? await this.#inspect(pod, container, own.imageID, signal) : undefined;
+    const elsewhere = fallback.standby().get(fullImageName(name));
+    // Where another digest is known to have run, the tag on this board may be older than the app's data.
+    return ran ?? (elsewhere === undefined ? present : this.#inspect(pod, container, elsewhere, signal));
+  }
+
+  async #pullOrFallBack(request: PullRequest, known: RuntimeImage, signal: AbortSignal): Promise<PresentImage> {
+    const { pod, container, name } = request;
+    const { clock, fallback } = this.#options;
+    const done = new AbortController();
+    const waiting = AbortSignal.any([signal, done.signal]);
+    const pulled = this.#pull(request, waiting).catch((error: unknown) => {
+      if (!isOutOfReach(errorText(error))) throw error;
+      return undefined;
+    });
+    const unreached = clock
+      .sleepMs(PATIENCE_MS, waiting)
+      .then(async () => ((await fallback?.registryAnswers(name)) ? pulled : undefined));
+    const fresh = await Promise.race([pulled, unreached]).finally(() => done.abort());
+    if (fresh !== undefined) return fresh;
+    const message = `The registry of image "${container.image}" is out of reach: using ${known.repoDigests[0] ?? known.id}, which is on this board`;
+    this.#emit(pod, container, 'Warning', 'RegistryOutOfReach', message);
+    return { ref: known.id, image: known };
   }
 
   async #pull(request: PullRequest, signal: AbortSignal): Promise<PresentImage> {

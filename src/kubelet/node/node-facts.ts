@@ -2,6 +2,7 @@ import type { Board } from '../../host/board.ts';
 import type { RuntimeImage, RuntimeVersion } from '../../host/cri/cri.ts';
 import type { CompleteKubeletOptions } from '../kubelet-options.ts';
 import type { PressureType } from '../eviction/thresholds.ts';
+import { withStandbyNames } from '../image/pull-ahead.ts';
 import type { KubeletParts } from '../kubelet-parts.ts';
 import { uniqueVolumesInUse } from '../volumes/csi/volume-data.ts';
 import type { NodeFacts } from './node-object.ts';
@@ -15,6 +16,7 @@ interface NodeFactsOptions {
   readonly known: (signal: AbortSignal) => Promise<void>;
   readonly problems: () => readonly string[];
   readonly pressures: () => readonly PressureType[];
+  readonly standby: () => ReadonlyMap<string, string>;
   readonly devices: () => NodeFacts['devices'];
 }
 
@@ -44,7 +46,7 @@ export function nodeFactsReader(from: NodeFactsOptions): (signal: AbortSignal) =
       addresses: options.nodeIps,
       port: options.server.port,
       runtimeVersion: `${version.name}://${version.version}`,
-      images,
+      images: withStandbyNames(images, from.standby()),
       volumesInUse: await uniqueVolumesInUse(options.rootDir),
       problems: from.problems(),
       nowMs: parts.clock.nowMs(),

@@ -1,5 +1,4 @@
 import type { Lease, Node } from '../../api/objects.ts';
-import { SOLE_PODS_END_WITHIN } from '../../api/sole-pod.ts';
 import { isReason } from '../../api/status.ts';
 import { rfc3339Micro } from '../../api/time.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -18,14 +17,15 @@ interface NodeLeaseOptions {
   readonly node: () => Node | undefined;
   readonly durationSeconds: number;
   readonly renewMs: number;
-  /** Seconds within which sole pods end after a renewal; undefined when nobody can promise it. */
-  readonly solePodsEndWithin?: number;
+  /** Asked at each renewal; undefined takes an annotation away. */
+  readonly annotations?: () => Readonly<Record<string, string | undefined>>;
 }
 
 const NAMESPACE = 'kube-node-lease';
 const RETRY_MS = 1000;
 /** When an API server has not answered within this time, the next one is asked. */
 const CALL_MS = 3000;
+const SLOW_CALL_MS = 10_000;
 
 /** Renews the board's Lease, by which the cluster knows that it lives (KEP-589). */
 export class NodeLease {
@@ -43,17 +43,22 @@ export class NodeLease {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log, renewMs } = this.#options;
     let held: Lease | undefined;
+    let failures = 0;
     while (!signal.aborted) {
       let delayMs = renewMs;
       const asked = [...this.#waiting];
       this.#isAsked = false;
+      // Every other try gets more time: on a starved cluster no short one would get through.
+      const callMs = failures % 2 === 1 && failures > 1 ? SLOW_CALL_MS : CALL_MS;
       try {
-        held = await renew(this.#options, held, AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]));
+        held = await renew(this.#options, held, AbortSignal.any([signal, AbortSignal.timeout(callMs)]));
+        failures = 0;
         for (const tell of asked) tell();
       } catch (error) {
         if (signal.aborted) return;
         held = undefined; // read it again: another try may have got through
         delayMs = RETRY_MS;
+        failures += 1;
         if (!isReason(error, 'Conflict')) log.warn('the lease cannot be renewed', { error });
       }
       if (this.#isAsked && delayMs === renewMs) continue;
@@ -89,8 +94,8 @@ async function renew(options: NodeLeaseOptions, held: Lease | undefined, signal:
 function wantedLease(options: NodeLeaseOptions, current: Lease | undefined): Lease {
   const { nodeName, durationSeconds, clock } = options;
   const uid = options.node()?.metadata?.uid;
-  const { [SOLE_PODS_END_WITHIN]: _, ...annotations } = current?.metadata?.annotations ?? {};
-  if (options.solePodsEndWithin !== undefined) annotations[SOLE_PODS_END_WITHIN] = `${options.solePodsEndWithin}`;
+  const wanted = Object.entries({ ...current?.metadata?.annotations, ...options.annotations?.() });
+  const annotations = Object.fromEntries(wanted.filter((entry): entry is [string, string] => entry[1] !== undefined));
   const owners = uid === undefined ? undefined : [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid }];
   return {
     apiVersion: 'coordination.k8s.io/v1',

@@ -21,6 +21,8 @@ export interface PodPoliciesOptions {
   readonly nodeName: string;
   /** Tells where the engines of Ingresses are: to policies they are pods like those of other clusters' ingress controllers. */
   readonly endpointSlices: Informer<EndpointSlice>;
+  /** Gives the pods with the addresses that they have now, while the API cannot say. */
+  readonly correctPods?: (pods: Informer<Pod>) => Informer<Pod>;
   /** Its event `lost` says that another program has flushed the packet filter: ours is put back at once. */
   readonly rulesLost?: EventTarget;
   readonly log: Log;
@@ -59,7 +61,8 @@ export class PodPolicies {
     this.#clock = clock;
     this.#nft = nft;
     this.#policies = createInformer(client, networkPolicies, { clock, log });
-    this.#pods = createInformer(client, pods, { clock, log, transform: slim });
+    const listed = createInformer(client, pods, { clock, log, transform: slim });
+    this.#pods = options.correctPods?.(listed) ?? listed;
     this.#namespaces = createInformer(client, namespaces, { clock, log });
   }
 

@@ -23,7 +23,7 @@ function secretOf(auths: Readonly<Record<string, unknown>>): Secret {
 }
 
 /** Serves the images that containerd was given, to those with a password, next to containerd. */
-async function startRegistry({ folder, network }: Containerd): Promise<() => void> {
+async function startRegistry({ folder, network }: Containerd): Promise<() => Promise<void>> {
   const layout = join(folder, 'layout');
   await mkdir(layout);
   await exec(['tar', '-xf', join(folder, 'images.tar'), '-C', layout]);
@@ -37,7 +37,11 @@ async function startRegistry({ folder, network }: Containerd): Promise<() => voi
   const argv = [`--net=/run/netns/${network}`, process.execPath, program, layout, String(PORT), 'ada:pass:word'];
   const child = spawn('nsenter', argv, { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(child.stdout, 'data');
-  return () => child.kill('SIGKILL');
+  const ended = once(child, 'exit');
+  return async () => {
+    child.kill('SIGKILL');
+    await ended;
+  };
 }
 
 const CASES: readonly [image: string, auths: Readonly<Record<string, unknown>>][] = [
@@ -59,11 +63,13 @@ void t.test(
   async (t) => {
     const containerd = await startContainerd();
     t.teardown(() => containerd.close());
-    t.teardown(await startRegistry(containerd));
+    const stopRegistry = await startRegistry(containerd);
+    t.teardown(stopRegistry);
+    const fallback = { standby: () => new Map<string, string>(), registryAnswers: async () => true };
     const { signal } = new AbortController();
     const ensure = async (image: string, secrets: readonly Secret[]): Promise<unknown> => {
       const images = new CriImages(containerd.channel);
-      const puller = new ImagePuller({ images, clock: systemClock, events: { emit: () => undefined } });
+      const puller = new ImagePuller({ images, clock: systemClock, events: { emit: () => undefined }, fallback });
       const container = containerOf('main', { image, imagePullPolicy: 'Always' });
       return puller.ensure(podOf({}), container, secrets, {} as SandboxConfig, signal).catch((error: unknown) => error);
     };
@@ -72,5 +78,11 @@ void t.test(
     const wrong = secretOf({ 'registry.example': { username: 'ada', password: 'guess' } });
     t.match(await ensure('registry.example/h', [wrong]), { reason: 'ErrImagePull', message: /401 Unauthorized/ });
     t.match(await ensure('registry.example/h', []), { reason: 'ErrImagePull' });
+
+    const here = `127.0.0.1:${PORT}/f`;
+    t.match(await ensure(here, []), { reason: 'ErrImagePull' }, 'a refusal counts, though the image is on the board');
+    await stopRegistry();
+    t.match(await ensure(here, []), { ref: /^sha256:/ }, 'without the registry, the image on the board runs');
+    t.match(await ensure(`127.0.0.1:${PORT}/never-pulled`, []), { reason: 'ErrImagePull' });
   },
 );

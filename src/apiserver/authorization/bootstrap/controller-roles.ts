@@ -143,7 +143,7 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
     allow('get list', 'core', 'nodes'),
     allow('get', 'core', 'persistentvolumeclaims persistentvolumes'),
     allow('get', 'coordination.k8s.io', 'leases'),
-    allow('patch', 'core', 'nodes/status'),
+    allow('patch', 'core', 'nodes nodes/status'),
     allow('patch', 'core', 'pods/status'),
   ],
   'certificate-controller': [

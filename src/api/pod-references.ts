@@ -1,5 +1,5 @@
-import type { Pod } from '../../api/objects.ts';
-import { deviceClaimsOf } from '../../api/pod-devices.ts';
+import type { Pod } from './objects.ts';
+import { deviceClaimsOf } from './pod-devices.ts';
 
 /** Other objects of its namespace that a pod needs, as `<resource>/<name>`. */
 export function referencesOf(pod: Pod): ReadonlySet<string> {

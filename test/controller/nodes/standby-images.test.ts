@@ -1,0 +1,49 @@
+import t from 'tap';
+import { standbyImagesOf } from '../../../src/api/standby-images.ts';
+import { nodes, pods } from '../../../src/client/resources.ts';
+import { createStandbyImagesController } from '../../../src/controller/nodes/standby-images.ts';
+import { startCluster } from '../cluster.ts';
+
+const digestOf = (name: string): string => `docker.io/library/${name}@sha256:${'b'.repeat(64)}`;
+
+void t.test('boards that a pod could move to are told its image, until the pod is gone', async (t) => {
+  const { client, clock } = startCluster(t, [createStandbyImagesController]);
+  for (const name of ['c1', 'w1', 'w2']) {
+    const taints =
+      name === 'c1' ? [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' as const }] : [];
+    await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { taints } });
+  }
+  const add = async (name: string, { kind = 'ReplicaSet', imageID = digestOf(name), spec = {} } = {}) => {
+    const metadata = {
+      namespace: 'ns',
+      name,
+      ownerReferences: [{ apiVersion: 'v1', kind, name, uid: name, controller: true }],
+    };
+    const containers = [{ name: 'c', image: `${name}:1` }];
+    const pod = await client.create(pods, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata,
+      spec: { nodeName: 'w1', containers, ...spec },
+    });
+    const containerStatuses = [{ name: 'c', image: name, imageID, ready: true, restartCount: 0 }];
+    await client.update(pods, { ...pod, status: { phase: 'Running', containerStatuses } }, { subresource: 'status' });
+  };
+  await add('site');
+  await add('job', { kind: 'Job' });
+  await add('private', { spec: { imagePullSecrets: [{ name: 'key' }] } });
+  await add('pinned', { spec: { nodeSelector: { stick: 'zigbee' } } });
+  await add('imported', { imageID: `sha256:${'c'.repeat(64)}` });
+  await add('misled', { imageID: digestOf('other') });
+  const told = async () => (await client.list(nodes)).items.map((node) => [...standbyImagesOf(node)]);
+  await clock.advance(100_000);
+  t.same(await told(), [[], [], []], 'not for pods that have just begun');
+  await clock.advance(100_000);
+  t.same(await told(), [[], [], [['docker.io/library/site:1', digestOf('site')]]]);
+  const calls = client.calls.length;
+  await clock.advance(600_000);
+  t.equal(client.calls.slice(calls).filter(({ verb }) => verb === 'patch').length, 0);
+  await client.delete(pods, { namespace: 'ns', name: 'site' }, { gracePeriodSeconds: 0 });
+  await clock.advance(60_000);
+  t.same(await told(), [[], [], []]);
+});
