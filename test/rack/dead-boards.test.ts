@@ -4,7 +4,7 @@ import { aliveSince } from './heartbeats.ts';
 
 /**
  * A StatefulSet's pods leave a board whose plug is pulled and one whose cable is cut, and no two of one name run at once
- * (src/controller/README.md, "Never twice"). It takes four minutes, most of them waiting.
+ * (src/controller/README.md, "Never twice"). It takes 100 s, most of them waiting for the fence.
  */
 const { signal } = new AbortController();
 /** tap gives a test 30 s unless told otherwise. */
@@ -107,7 +107,7 @@ void t.test("a StatefulSet's pods leave a dead board and a lonely one, and never
       const now = await places();
       return now.size === 2 && [...now.values()].every((board) => board !== dead && board !== lonely) ? now : undefined;
     },
-    { timeoutMs: 400_000, everyMs: 2_000, signal },
+    { timeoutMs: 300_000, everyMs: 1_000, signal },
   );
   t.comment(`both pods ran elsewhere after ${elapsed()} ms`);
   const [[, pod = ''] = []] = [...before].map(([name, board]) => [board, name]).filter(([board]) => board === lonely);
