@@ -13,6 +13,7 @@ import type { Call, Calls } from '../provisioner/call-server.ts';
 import { CopyGateway } from '../provisioner/copy-gateway.ts';
 import type { CopyServerOptions } from '../provisioner/copy-server.ts';
 import type { Board } from './board.ts';
+import { runNotifier } from './notifier.ts';
 import { type Keeper, keeperOf, reportStoreCopy, storeCopyMark } from './store-copy-report.ts';
 
 const LOOK_MS = 10 * 60_000;
@@ -39,10 +40,12 @@ export function controlDuties(board: Board, runDir: string): Runnable & Pick<Cop
       await (await import('./refill-after-restore.ts')).refillAfterRestore(keeper, { clock: systemClock, log }, stop);
     await untilAborted(stop);
   };
+  const notify = async (stop: AbortSignal): Promise<void> =>
+    runNotifier({ client, board: name, recorder, clock: systemClock }, stop);
   return {
     calls: { ...gateway.calls, ...backupCalls(keeper, gateway), ...memberCalls(board) },
     relay: async (exchange, caller) => gateway.relay(exchange, caller),
-    run: async (signal) => runTogether([recorder, nightly, { run: refill }], signal).finally(() => client.close()),
+    run: async (signal) => runTogether([recorder, nightly, { run: refill }, { run: notify }], signal).finally(() => client.close()),
   };
 }
 

@@ -13,6 +13,7 @@ import { registerImageCommand } from './image-command.ts';
 import { registerPageCommands } from './page-commands.ts';
 import { registerRackCommands } from './rack-commands.ts';
 import { registerInventoryCommand } from './inventory-command.ts';
+import { registerNotifyCommand } from './notify-command.ts';
 import { registerRemoveCommands } from './remove-commands.ts';
 import { registerStatusCommand } from './status-command.ts';
 import { registerTwinCommands } from './twin/twin-commands.ts';
@@ -39,6 +40,7 @@ export function commandLine(): Command {
   registerClaimCommands(program);
   registerBackupCommands(program);
   registerRemoveCommands(program);
+  registerNotifyCommand(program);
   registerEncryptionCommands(program);
   registerDrainCommands(program);
   registerTwinCommands(program);

@@ -7,12 +7,12 @@ import { httpRequest, httpsRequest } from '../wire/http.ts';
 /** A slow disk may take this long to sync a large file. */
 const SILENCE_MS = 5 * 60_000;
 
-/** Sends a request to the place of the copies, and gives the beginning of its answer. @param body streamed, never held whole */
-export async function send(url: URL, options: RequestOptions, body?: IncomingMessage): Promise<IncomingMessage> {
+/** Sends a request to a place outside the cluster, or to another board, and gives the beginning of its answer. A stream is never held whole. */
+export async function send(url: URL, options: RequestOptions, body?: IncomingMessage | string): Promise<IncomingMessage> {
   const request = (url.protocol === 'http:' ? httpRequest : httpsRequest)(url, { ...options, timeout: SILENCE_MS });
   request.on('timeout', () => request.destroy(new Error(`${url.host} does not answer`)));
   request.on('error', () => undefined); // after the answer has begun, reading it fails
-  if (body === undefined) request.end();
+  if (typeof body !== 'object') request.end(body);
   else {
     body.once('close', () => body.complete || request.destroy());
     body.pipe(request);
