@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { persistentVolumeClaims, persistentVolumes } from '../../../src/client/resources.ts';
@@ -48,6 +48,23 @@ void t.test('a claim’s folder is the pod’s while it lives, and outlives it',
   t.same(await mountsBelow(path), []);
   t.same(await readdir(join(world.host.rootDir, 'pods/uid-1')), []);
   t.equal(await readFile(join(folder, 'letter'), 'utf8'), 'dear');
+});
+
+void t.test('a folder of the class local keeps the modes that its database has set', skip, async (t) => {
+  const { world, folder } = await open(t);
+  const body = { metadata: { labels: { 'bramble/node': 'w1' } } };
+  await world.host.client.patch(persistentVolumes, { namespace: '', name: 'v' }, { type: 'merge', body });
+  await mkdir(join(folder, 'pgdata'));
+  const modeAfterStart = async (pod: typeof POD): Promise<number> => {
+    await chmod(join(folder, 'pgdata'), 0o700);
+    await createPodVolumes(world.host).setupPod(pod, signal);
+    await createPodVolumes(world.host).teardownPod('uid-1', signal);
+    return (await stat(join(folder, 'pgdata'))).mode & 0o777;
+  };
+  t.equal(await modeAfterStart(POD), 0o770, 'the first start gives all to the group');
+  t.equal(await modeAfterStart(POD), 0o700);
+  const securityContext = { fsGroup: 2000, fsGroupChangePolicy: 'Always' } as const;
+  t.equal(await modeAfterStart(podWith(POD.spec?.volumes ?? [], { securityContext })), 0o770);
 });
 
 void t.test('a claim that is not bound is waited for', skip, async (t) => {
