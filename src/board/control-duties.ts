@@ -45,7 +45,8 @@ export function controlDuties(board: Board, runDir: string): Runnable & Pick<Cop
   return {
     calls: { ...gateway.calls, ...backupCalls(keeper, gateway), ...memberCalls(board) },
     relay: async (exchange, caller) => gateway.relay(exchange, caller),
-    run: async (signal) => runTogether([recorder, nightly, { run: refill }, { run: notify }], signal).finally(() => client.close()),
+    run: async (signal) =>
+      runTogether([recorder, nightly, { run: refill }, { run: notify }], signal).finally(() => client.close()),
   };
 }
 

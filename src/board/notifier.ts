@@ -19,7 +19,10 @@ interface NotifierOptions {
 const LOOK_MS = 120_000;
 
 /** Tells the owner's webhook of problems that come and go, until aborted. The first control board that is up does it. */
-export async function runNotifier({ client, board, recorder, clock }: NotifierOptions, signal: AbortSignal): Promise<void> {
+export async function runNotifier(
+  { client, board, recorder, clock }: NotifierOptions,
+  signal: AbortSignal,
+): Promise<void> {
   const node = { kind: 'Node', apiVersion: 'v1', name: board, uid: board };
   const look = async (before: ProblemSet | undefined): Promise<ProblemSet | undefined> => {
     const secret = await findObject(client, secrets, NOTIFY_SECRET);

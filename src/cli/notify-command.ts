@@ -20,6 +20,10 @@ export function registerNotifyCommand(program: Command): void {
         await client.delete(secrets, NOTIFY_SECRET).catch(ignoring('NotFound'));
         if (webhook !== undefined) await client.create(secrets, webhookSecret(webhook));
       });
-      print(webhook === undefined ? 'No more messages are sent.' : 'A first message was sent from here. The cluster sends the next.');
+      print(
+        webhook === undefined
+          ? 'No more messages are sent.'
+          : 'A first message was sent from here. The cluster sends the next.',
+      );
     });
 }

@@ -8,7 +8,11 @@ import { httpRequest, httpsRequest } from '../wire/http.ts';
 const SILENCE_MS = 5 * 60_000;
 
 /** Sends a request to a place outside the cluster, or to another board, and gives the beginning of its answer. A stream is never held whole. */
-export async function send(url: URL, options: RequestOptions, body?: IncomingMessage | string): Promise<IncomingMessage> {
+export async function send(
+  url: URL,
+  options: RequestOptions,
+  body?: IncomingMessage | string,
+): Promise<IncomingMessage> {
   const request = (url.protocol === 'http:' ? httpRequest : httpsRequest)(url, { ...options, timeout: SILENCE_MS });
   request.on('timeout', () => request.destroy(new Error(`${url.host} does not answer`)));
   request.on('error', () => undefined); // after the answer has begun, reading it fails

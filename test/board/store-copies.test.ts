@@ -51,7 +51,10 @@ void t.test("the store's nightly copy founds the same store on a new card", LIMI
   await t.rejects(copyStore({ ...keeper, snapshot: async (path) => writeFile(path, 'no snapshot') }, signal));
   t.match((await report())?.failure, /snapshot missing hash/, 'a snapshot that does not restore is no copy');
   const events: string[] = [];
-  const recorder = { record: (...[, , reason]: unknown[]) => void events.push(String(reason)), run: async () => undefined };
+  const recorder = {
+    record: (...[, , reason]: unknown[]) => void events.push(String(reason)),
+    run: async () => undefined,
+  };
   running.push(runStoreCopies(keeper, { recorder, clock: createFakeClock(Date.now() + 2 * 86_400_000) }, signal));
   t.equal(await until(async () => events[0]), 'StoreCopied');
   t.same(Object.keys((await report()) ?? {}).toSorted(), ['place', 'time']);
@@ -59,7 +62,12 @@ void t.test("the store's nightly copy founds the same store on a new card", LIMI
   // All is lost but one worker's disk and the password.
   const places = ['w1', 'w2'].map((name) => join(shelf.boards[name]?.disk ?? '', '.copies/store-c1'));
   const url = await Promise.any(places.map(async (place) => readdir(place).then(() => place)));
-  const back = await readCopy({ url, password, environment: {}, flags: [] }, 'latest', join(shelf.folder, 'back'), signal);
+  const back = await readCopy(
+    { url, password, environment: {}, flags: [] },
+    'latest',
+    join(shelf.folder, 'back'),
+    signal,
+  );
   const [file, folder] = [join(dirname(back), 'cluster.recovery'), join(shelf.folder, 'bramble-keys')];
   await t.rejects(restoreKeys(file, { password: 'wrong', folder }), /the password does not open/);
   await t.rejects(restoreKeys(join(dirname(back), 'store.db'), { password, folder }), /is no recovery file/);
@@ -70,15 +78,26 @@ void t.test("the store's nightly copy founds the same store on a new card", LIMI
   await restoreKeys(file, { password, folder });
   const card = await keysOfCard(await openClusterKeys(folder, Date.now()), { role: 'control', isFounder: true });
   const fresh = boardFiles(join(shelf.folder, 'new-card'));
-  for (const [path, text] of Object.entries(card)) await writeFileAtomic(path.replace(/^(founder)?\/?/, `${fresh.data}/`), text);
+  for (const [path, text] of Object.entries(card))
+    await writeFileAtomic(path.replace(/^(founder)?\/?/, `${fresh.data}/`), text);
   t.same(await readControlKeys(fresh), await readControlKeys(files));
 
   const { config } = checkBoardConfig({ role: 'control' }, 'c1');
   if (config === undefined) throw new Error('no config');
   await restoreAtJoin({ files: fresh, config, address: '127.0.0.1', log }, program, signal);
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
-  const urls = { listenClientUrls: [clientUrl], advertiseClientUrls: [clientUrl], listenPeerUrls: [peerUrl], advertisePeerUrls: [peerUrl] };
-  const first = { name: 'c1', initialCluster: `c1=${peerUrl}`, initialClusterState: 'new', initialClusterToken: '' } as const;
+  const urls = {
+    listenClientUrls: [clientUrl],
+    advertiseClientUrls: [clientUrl],
+    listenPeerUrls: [peerUrl],
+    advertisePeerUrls: [peerUrl],
+  };
+  const first = {
+    name: 'c1',
+    initialCluster: `c1=${peerUrl}`,
+    initialClusterState: 'new',
+    initialClusterToken: '',
+  } as const;
   running.push(runStore({ ...first, ...urls, dataDir: fresh.store, log }, signal));
   const store = new EtcdClient({ endpoints: [clientUrl] });
   const { kvs } = await until(async () => store.range({ key: KEY })).finally(() => store.close());

@@ -5,7 +5,13 @@ import t, { type Test } from 'tap';
 import type { PersistentVolume } from '../../src/api/objects.ts';
 import { exec } from '../../src/host/exec.ts';
 import { volumeOf } from '../fake/storage-objects.ts';
-import { deletedVolumes, describeDeleted, emptyTrash, ensureFolder, removeFolder } from '../../src/provisioner/volume-folders.ts';
+import {
+  deletedVolumes,
+  describeDeleted,
+  emptyTrash,
+  ensureFolder,
+  removeFolder,
+} from '../../src/provisioner/volume-folders.ts';
 
 const NOW_MS = Date.parse('2026-12-18T06:00:00Z');
 const DAY_MS = 86_400_000;
@@ -81,15 +87,18 @@ void t.test('a volume can begin with a folder that was put away', async (t) => {
   t.same(await deletedVolumes(root), []);
 });
 
-void t.test('the trash takes a long name with its claim, and is emptied of folders nested beyond any path', async (t) => {
-  const { root } = await disk(t);
-  const claimRef = { namespace: 'default', name: 'n'.repeat(240) };
-  const path = `${root}/default_${claimRef.name}`;
-  const volume = volumeOf({ name: 'v', annotations: { 'bramble/disk': 'disk-1' } }, { local: { path }, claimRef });
-  await ensureFolder(volume, NOW_MS);
-  await exec(['mkdir', '--parents', join(path, ...Array.from({ length: 120 }, () => 'd'.repeat(40)))]);
-  await removeFolder(volume, NOW_MS);
-  t.match(await describeDeleted(root), [{ claim: { metadata: claimRef }, isEmpty: false }]);
-  t.same(await emptyTrash(root, NOW_MS + 4 * DAY_MS), []);
-  t.same(await readdir(join(root, '.trash')), []);
-});
+void t.test(
+  'the trash takes a long name with its claim, and is emptied of folders nested beyond any path',
+  async (t) => {
+    const { root } = await disk(t);
+    const claimRef = { namespace: 'default', name: 'n'.repeat(240) };
+    const path = `${root}/default_${claimRef.name}`;
+    const volume = volumeOf({ name: 'v', annotations: { 'bramble/disk': 'disk-1' } }, { local: { path }, claimRef });
+    await ensureFolder(volume, NOW_MS);
+    await exec(['mkdir', '--parents', join(path, ...Array.from({ length: 120 }, () => 'd'.repeat(40)))]);
+    await removeFolder(volume, NOW_MS);
+    t.match(await describeDeleted(root), [{ claim: { metadata: claimRef }, isEmpty: false }]);
+    t.same(await emptyTrash(root, NOW_MS + 4 * DAY_MS), []);
+    t.same(await readdir(join(root, '.trash')), []);
+  },
+);

@@ -25,7 +25,11 @@ export function problemSet(problems: readonly Problem[]): ProblemSet {
  * The message that is due, and the problems that the owner knows of afterwards. A problem comes or goes only when two looks in a
  * row agree, so that one that flickers sends nothing.
  */
-export function planNotice(told: ProblemSet, before: ProblemSet, now: ProblemSet): { notice: Notice; told: ProblemSet } | undefined {
+export function planNotice(
+  told: ProblemSet,
+  before: ProblemSet,
+  now: ProblemSet,
+): { notice: Notice; told: ProblemSet } | undefined {
   const came = Object.entries(now).filter(([key]) => key in before && !(key in told));
   const isOver = ([key]: readonly [string, string]): boolean => !(key in before) && !(key in now);
   const went = Object.entries(told).filter(isOver);
@@ -33,7 +37,11 @@ export function planNotice(told: ProblemSet, before: ProblemSet, now: ProblemSet
   const lines = [...came.map(([, text]) => text), ...went.map(([, text]) => `Over: ${text}`)];
   const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more: bramble status`] : [];
   return {
-    notice: { text: [...lines.slice(0, LINES_MAX), ...more].join('\n'), came: came.map(([, text]) => text), went: went.map(([, text]) => text) },
+    notice: {
+      text: [...lines.slice(0, LINES_MAX), ...more].join('\n'),
+      came: came.map(([, text]) => text),
+      went: went.map(([, text]) => text),
+    },
     told: Object.fromEntries([...Object.entries(told).filter((entry) => !isOver(entry)), ...came]),
   };
 }

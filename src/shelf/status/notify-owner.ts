@@ -26,7 +26,9 @@ export async function notifyOwner(
   // Written first: a store that takes no writes must not lead to the same message at each look.
   const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: TOLD } as const;
   const metadata = { ...stored?.metadata, annotations: { 'bramble/tried': new Date().toISOString() } };
-  const held = await (stored === undefined ? client.create(configMaps, empty) : client.update(configMaps, { ...stored, metadata }));
+  const held = await (stored === undefined
+    ? client.create(configMaps, empty)
+    : client.update(configMaps, { ...stored, metadata }));
   await postNotice(webhook, plan.notice);
   await client.update(configMaps, { ...held, data: { problems: JSON.stringify(plan.told) } });
 }

@@ -29,7 +29,10 @@ export function webhookSecret({ url, isJson }: Webhook): Secret {
 
 /** Reads the Secret. */
 export function webhookOf({ data }: Secret): Webhook {
-  const read = (key: string): string => Buffer.from(data?.[key] ?? '', 'base64').toString('utf8').trim();
+  const read = (key: string): string =>
+    Buffer.from(data?.[key] ?? '', 'base64')
+      .toString('utf8')
+      .trim();
   return { url: read('url'), isJson: read('format') === 'json' };
 }
 
@@ -37,7 +40,9 @@ export function webhookOf({ data }: Secret): Webhook {
 export async function postNotice({ url: text, isJson }: Webhook, notice: Notice): Promise<void> {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('a webhook begins with https:// or http://');
-  const headers = isJson ? { 'content-type': 'application/json' } : { 'content-type': 'text/plain; charset=utf-8', title: 'Bramble' };
+  const headers = isJson
+    ? { 'content-type': 'application/json' }
+    : { 'content-type': 'text/plain; charset=utf-8', title: 'Bramble' };
   const options = { method: 'POST', headers, agent: false, signal: AbortSignal.timeout(ANSWER_MS) };
   const answer = await send(url, options, isJson ? JSON.stringify(notice) : notice.text);
   const { statusCode = 0 } = answer;

@@ -8,7 +8,9 @@ const NOTHING = { board: 'c1', isReplaced: false, members: [], pods: [], claims:
 void t.test('planRemoval() refuses when the other members would be no majority', (t) => {
   // A capital letter is a member that answers.
   const plan = (states: string): string => {
-    const members = states.split('').map((state, i) => ({ name: `c${i + 1}`, isLearner: false, isAlive: state === 'U' }));
+    const members = states
+      .split('')
+      .map((state, i) => ({ name: `c${i + 1}`, isLearner: false, isAlive: state === 'U' }));
     return planRemoval({ ...NOTHING, members }).lines.join('\n');
   };
   t.match(plan('dUU'), /then has 2 members and can lose none of them/);
@@ -25,7 +27,12 @@ void t.test('planRemoval() says what becomes of each claim', (t) => {
   const claims = ['copied', 'bare'].map((name) => claimOf({ namespace: 'home', name }, { volumeName: name }));
   const fates = (status: string, isReplaced: boolean): string[] => {
     const metadata = { name: 'c1', annotations: { 'bramble/copied': '{"home_copied":"2026-05-01T03:00:00Z"}' } };
-    const node: Node = { apiVersion: 'v1', kind: 'Node', metadata, status: { conditions: [{ type: 'Ready', status }] } };
+    const node: Node = {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata,
+      status: { conditions: [{ type: 'Ready', status }] },
+    };
     return planRemoval({ ...NOTHING, isReplaced, volumes, claims, nodes: [node] }).claims.map(({ fate }) => fate);
   };
   t.same(fates('True', false), ['move', 'move']);

@@ -30,13 +30,18 @@ function problems({ schedule, copiedHours, report, store, isOnNas }: Case): stri
     status: { conditions: [{ type: 'Ready', status: 'True' }] },
   };
   const term = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In' as const, values: ['c1'] }] };
-  const local = { local: { path: '/srv/bramble/home_data' }, nodeAffinity: { required: { nodeSelectorTerms: [term] } } };
+  const local = {
+    local: { path: '/srv/bramble/home_data' },
+    nodeAffinity: { required: { nodeSelectorTerms: [term] } },
+  };
   const metadata = { name: 'v', labels: { 'bramble/node': 'c1' }, creationTimestamp: hoursAgo(500) };
   const volume = volumeOf(metadata, isOnNas ? { nfs: { server: 'nas', path: '/a' } } : local);
   const wish: Record<string, string> = schedule === undefined ? {} : { 'bramble/copy': schedule };
   const claim = claimOf({ namespace: 'home', name: 'data', annotations: wish }, { volumeName: 'v' });
   const shelf = { ...emptyShelf(NOW_MS), nodes: [node], volumes: [volume], claims: [claim] };
-  return copyProblems(shelf).map(({ about, text }) => `${about}: ${text}`).join('\n');
+  return copyProblems(shelf)
+    .map(({ about, text }) => `${about}: ${text}`)
+    .join('\n');
 }
 
 const CASES: readonly (readonly [Case, RegExp])[] = [
@@ -45,14 +50,25 @@ const CASES: readonly (readonly [Case, RegExp])[] = [
   [{ schedule: '0 3 * * 1-5', copiedHours: 70 }, /^$/],
   [{ schedule: 'nightly', copiedHours: 40 }, /^claim home\/data: its copy is late \(the last good one is 40 h old\)$/],
   [{ schedule: 'nightly' }, /its copy is late \(it has no copy yet\)/],
-  ...['daily', 'Nightly', 'true', '', '0 3 30 2 *'].map((schedule) => [{ schedule }, /is not copied .* is no schedule/] as const),
+  ...['daily', 'Nightly', 'true', '', '0 3 30 2 *'].map(
+    (schedule) => [{ schedule }, /is not copied .* is no schedule/] as const,
+  ),
   [{ schedule: 'nightly', isOnNas: true }, /copies only folders on a board's disk/],
-  [{ schedule: 'nightly', copiedHours: 3, report: { failure: 'no room' } }, /its copy fails \(the last good one is 3 h old\): no room/],
-  [{ schedule: 'nightly', copiedHours: 3, report: { place: 'board w9' } }, /was on w9, which the cluster does not have/],
+  [
+    { schedule: 'nightly', copiedHours: 3, report: { failure: 'no room' } },
+    /its copy fails \(the last good one is 3 h old\): no room/,
+  ],
+  [
+    { schedule: 'nightly', copiedHours: 3, report: { place: 'board w9' } },
+    /was on w9, which the cluster does not have/,
+  ],
   [{ report: { noFolder: 'there is no copy of dairy' } }, /no folder on c1: there is no copy of dairy/],
   [{ store: {} }, /^$/],
   [{ store: { time: hoursAgo(3), place: 'away' } }, /^$/],
-  [{ store: { time: hoursAgo(72), place: 'away' } }, /^board c1: its copy of the store is late \(the last good one is 3 days old\)$/],
+  [
+    { store: { time: hoursAgo(72), place: 'away' } },
+    /^board c1: its copy of the store is late \(the last good one is 3 days old\)$/,
+  ],
   [{ store: { failure: 'wrong keys' } }, /store fails \(it has no copy yet\): wrong keys/],
   [{ store: { time: hoursAgo(3), place: 'shelf' } }, /^backups: all copies lie on the shelf alone/],
   [{ store: { time: hoursAgo(3), place: 'shelf', saved: hoursAgo(48) } }, /^$/],
