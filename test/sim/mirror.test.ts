@@ -1,0 +1,26 @@
+import t from 'tap';
+import { PLANTED } from './mirror/planted.ts';
+import { simulateMirror } from './mirror/simulation.ts';
+
+/** The rarest planted bug shows within some 2,000 seeds. */
+const SEEDS_MAX = 20_000;
+
+void t.test('no acknowledged write of a mirrored volume is lost, and no two writers are acknowledged', (t) => {
+  const sums = { opens: 0, takeovers: 0, repairs: 0, settles: 0 };
+  for (let seed = 1; seed <= 1000; seed += 1) {
+    const { counts } = simulateMirror(seed);
+    for (const name of ['opens', 'takeovers', 'repairs', 'settles'] as const) sums[name] += counts[name];
+  }
+  for (const [name, count] of Object.entries(sums)) t.ok(count > 300, `${count} ${name}`);
+  t.end();
+});
+
+void t.test('each planted bug is found', (t) => {
+  for (const [name, makeup] of PLANTED) {
+    const search = (): void => {
+      for (let seed = 1; seed <= SEEDS_MAX; seed += 1) simulateMirror(seed, makeup);
+    };
+    t.throws(search, /lacks an acknowledged write|two writers|differs/, name);
+  }
+  t.end();
+});
