@@ -14,6 +14,7 @@ const PARTS = [
   'network',
   'ingress',
   'provisioner',
+  'mirror',
   'health',
   'autonomy',
 ];
@@ -37,12 +38,13 @@ const LAYERS: Record<string, readonly string[]> = {
   client: [...GROUND, 'wire'],
   // Scheduler and controllers act through the API, never on a machine.
   scheduler: [...GROUND, 'client'],
-  controller: [...GROUND, 'client', 'wire', 'pki'],
+  controller: [...GROUND, 'client', 'wire', 'pki', 'settings'],
   kubelet: [...ON_BOARD, 'protobuf'],
   proxy: [...ON_BOARD, 'nft'],
   network: [...ON_BOARD, 'nft'],
   ingress: [...ON_BOARD, 'pki'],
   provisioner: ON_BOARD,
+  mirror: ON_BOARD,
   health: ON_BOARD,
   autonomy: ON_BOARD,
   bootstrap: [...ON_BOARD, 'pki', 'store'],

@@ -1,3 +1,4 @@
+import { isMirrored } from './mirror-record.ts';
 import { controllerRefOf } from './object-facts.ts';
 import type { Lease, Node, PersistentVolume, Pod } from './objects.ts';
 
@@ -72,4 +73,13 @@ export function isOnOneBoard({ spec }: PersistentVolume): boolean {
       ({ key, operator, values }) => key === 'kubernetes.io/hostname' && operator === 'In' && values?.length === 1,
     )
   );
+}
+
+/**
+ * Whether all that the pod shares with a successor is mirrored. Such a pod needs no deadline: once its volumes are taken from
+ * its board it can commit nothing.
+ */
+export function isFencedByMirrors({ spec }: Pod, volumes: readonly PersistentVolume[]): boolean {
+  const sharesOtherwise = (spec?.volumes ?? []).some((volume) => volume.nfs ?? volume.iscsi ?? volume.csi);
+  return volumes.length > 0 && volumes.every(isMirrored) && !sharesOtherwise;
 }

@@ -58,4 +58,16 @@ export const PARTS: readonly Part[] = [
         await runAgentPart(await openBoard(log, signal), signal);
       }),
   },
+  {
+    name: 'mirror',
+    description: "serve this board's copies of mirrored volumes",
+    run: async () =>
+      runPart('mirror', async (log, signal) => {
+        const [{ openBoard }, { runMirrorPart }] = await Promise.all([
+          import('./board.ts'),
+          import('./run-mirror-part.ts'),
+        ]);
+        await runMirrorPart(await openBoard(log, signal), signal);
+      }),
+  },
 ];

@@ -20,6 +20,7 @@ import { parseThresholds } from '../kubelet/eviction/thresholds.ts';
 import { runKubeletWith } from '../kubelet/run-kubelet.ts';
 import { liveEndpoints } from '../network/live-endpoints.ts';
 import { PeerWatch } from '../network/peer-watch.ts';
+import { runMirrorUnit } from '../mirror/mirror-unit.ts';
 import { PodPolicies } from '../network/policy/pod-policies.ts';
 import { runNetwork } from '../network/run-network.ts';
 import { runProvisioner } from '../provisioner/run-provisioner.ts';
@@ -106,6 +107,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
           run: async (stop) => runProvisioner({ ...volumeOptions(board, parts.runtime), client, control }, stop),
         },
         ...(control === undefined ? [] : [control]),
+        { run: async (stop) => runMirrorUnit({ client, board: config.name, clock, log: log.part('mirror') }, stop) },
         ...addressWatch(board),
         {
           run: async (stop) =>

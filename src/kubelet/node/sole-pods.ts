@@ -1,6 +1,7 @@
 import type { Pod } from '../../api/objects.ts';
 import {
   GIVEN_UP,
+  isFencedByMirrors,
   isOnOneBoard,
   isSole,
   SOLE_PODS_END_WITHIN,
@@ -113,7 +114,8 @@ export class SolePods {
     const isAway = witnesses?.isApiAway() === true;
     if (!this.#states.has(uid)) {
       if (this.#isUnsettled) this.#mayRun.add(uid);
-      if (!this.#witnessed.has(uid) && (await claimedVolumes(client, pod, signal)).some(isOnOneBoard)) {
+      const volumes = this.#witnessed.has(uid) ? [] : await claimedVolumes(client, pod, signal);
+      if (volumes.some(isOnOneBoard) || isFencedByMirrors(pod, volumes)) {
         this.#pinned.add(uid);
         this.#mayRun.delete(uid);
         return;

@@ -15,6 +15,7 @@ import { hostPathPlugin } from './host-path.ts';
 import { imagePlugin } from './image-volume.ts';
 import { iscsiPlugin } from './iscsi.ts';
 import { claimedHostPathPlugin, localVolumePlugin } from './local-volume.ts';
+import { mirroredVolumePlugin } from './mirrored-volume.ts';
 import { nfsPlugin } from './nfs.ts';
 import { ServiceAccountTokens } from './service-account-tokens.ts';
 import {
@@ -38,7 +39,14 @@ export function createPodVolumes(host: VolumeHost): PodVolumes {
   const drivers = new CsiDrivers(host);
   const csi = csiPlugin(host, drivers);
   const iscsi = iscsiPlugin(host);
-  const persistent: readonly PersistentPlugin[] = [localVolumePlugin(host), nfs, iscsi, claimedHostPathPlugin, csi];
+  const persistent: readonly PersistentPlugin[] = [
+    localVolumePlugin(host),
+    nfs,
+    iscsi,
+    claimedHostPathPlugin,
+    mirroredVolumePlugin(host),
+    csi,
+  ];
   const plugins: readonly VolumePlugin[] = [
     emptyDirPlugin(host),
     hostPathPlugin,

@@ -1,0 +1,89 @@
+import { mkdir, open, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { MirrorCopy } from '../api/mirror-record.ts';
+import type { CopyNote } from '../api/mirror-rules.ts';
+import { syncFolder } from '../host/disk.ts';
+import { exec, execAny } from '../host/exec.ts';
+import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
+
+const SLOW_CARD_MS = 10 * 60_000;
+const BLOCK_BYTES = 4096;
+/** `s_blocks_count_lo`, which is enough below 16 TiB. */
+const BLOCK_COUNT_AT = 1024 + 4;
+
+/** One copy on this board's disk: `.mirrors/<volume>/image` and `note.json` in the folder of volumes. */
+export class CopyFiles {
+  readonly image: string;
+  readonly #copy: MirrorCopy;
+  readonly #dir: string;
+
+  constructor(volume: string, copy: MirrorCopy) {
+    this.#copy = copy;
+    this.#dir = join(copy.path, '.mirrors', volume);
+    this.image = join(this.#dir, 'image');
+  }
+
+  /** Whether the disk on which the copy was placed is mounted where it was. */
+  async hasDisk(): Promise<boolean> {
+    return (await readFileIfThere(join(this.#copy.path, '.disk')))?.trim() === this.#copy.disk;
+  }
+
+  /** Undefined when the note, the image or the whole disk is missing. */
+  async readNote(): Promise<CopyNote | undefined> {
+    const text = (await this.hasDisk()) ? await readFileIfThere(join(this.#dir, 'note.json')) : undefined;
+    if (text === undefined || (await stat(this.image).catch(() => undefined)) === undefined) return undefined;
+    return JSON.parse(text) as CopyNote;
+  }
+
+  /** Settles when the note would outlive a pulled plug. */
+  async writeNote(note: CopyNote): Promise<void> {
+    await writeFileAtomic(join(this.#dir, 'note.json'), JSON.stringify(note));
+  }
+
+  /** Makes the image, or makes it larger. All its room is taken now, so that a full disk fails no write later. */
+  async allocate(bytes: number): Promise<void> {
+    if (!(await this.hasDisk())) throw new Error(`the disk of ${this.#copy.path} is not mounted`);
+    const size = (await stat(this.image).catch(() => undefined))?.size ?? 0;
+    if (size >= bytes) return;
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
+    await using file = await open(this.image, 'a', 0o600);
+    const { code, stderr } = await execAny(['fallocate', '--length', String(bytes), this.image], {
+      timeoutMs: SLOW_CARD_MS,
+    });
+    if (code !== 0) {
+      await file.truncate(size);
+      throw new Error(`no room for ${bytes} bytes in ${this.#copy.path}: ${stderr.trim()}`);
+    }
+    await file.sync();
+    for (const folder of ['.', '..', '../..']) await syncFolder(join(this.#dir, folder));
+  }
+
+  /** Makes a new image with an empty file system. */
+  async format(bytes: number): Promise<void> {
+    await this.remove();
+    await this.allocate(bytes);
+    // A new image reads as zeros: nothing has to be cleared, now or in the background later.
+    const options = ['-q', '-F', '-b', String(BLOCK_BYTES), '-m', '0', '-E', 'nodiscard,assume_storage_prezeroed=1'];
+    await exec(['mkfs.ext4', ...options, this.image], { timeoutMs: SLOW_CARD_MS });
+    await this.sync();
+  }
+
+  /** Size of the ext4 in the image, by its superblock; less than the image after growth. */
+  async fileSystemBytes(): Promise<number> {
+    await using file = await open(this.image, 'r');
+    const { buffer } = await file.read(Buffer.alloc(4), 0, 4, BLOCK_COUNT_AT);
+    return buffer.readUInt32LE() * BLOCK_BYTES;
+  }
+
+  async sync(): Promise<void> {
+    await using file = await open(this.image, 'r');
+    await file.datasync();
+  }
+
+  /** Deletes the copy, if its disk is there. The note goes first: an image without one is never used. */
+  async remove(): Promise<void> {
+    if (!(await this.hasDisk())) return;
+    await rm(join(this.#dir, 'note.json'), { force: true });
+    await rm(this.#dir, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,59 @@
+import type { Duplex } from 'node:stream';
+import {
+  bigEndian,
+  byteReader,
+  CAN_FLUSH,
+  COMMAND,
+  GREETING,
+  HANDSHAKE_FLAGS,
+  OPTION_EXPORT_NAME,
+  PAYLOAD_BYTES_MAX,
+  REPLY_MAGIC,
+  REQUEST_BYTES,
+  REQUEST_MAGIC,
+} from './nbd-wire.ts';
+
+/** Takes the writes of the quorum's second leg. The storage daemon acknowledges nothing before these have settled. */
+export interface Leg {
+  write(offset: number, data: Buffer): Promise<void>;
+  flush(): Promise<void>;
+}
+
+const OPTION_REPLY_MAGIC = Buffer.from('0003e889045565a9', 'hex');
+const UNSUPPORTED = 2 ** 31 + 1;
+const OPTION_BYTES_MAX = 4096;
+const EIO = 5;
+
+/** Serves a leg to the board's own storage daemon, until that hangs up. Reads fail: they belong to the first leg. */
+export async function serveLeg(stream: Duplex, bytes: number, leg: Leg): Promise<void> {
+  const read = byteReader(stream);
+  await negotiate(stream, read);
+  stream.write(Buffer.concat([bigEndian(bytes, 8), bigEndian(CAN_FLUSH, 2)]));
+  for (;;) {
+    const request = await read(REQUEST_BYTES);
+    const [command, length] = [request.readUInt16BE(6), request.readUInt32BE(24)];
+    if (request.readUInt32BE(0) !== REQUEST_MAGIC || length > PAYLOAD_BYTES_MAX)
+      throw new Error('it is no NBD request');
+    if (command === COMMAND.disconnect) return void stream.end();
+    const reply = (error: number): void =>
+      void stream.write(Buffer.concat([bigEndian(REPLY_MAGIC, 4), bigEndian(error, 4), request.subarray(8, 16)]));
+    const answer = (work: Promise<void>): void => void work.then(reply.bind(null, 0), reply.bind(null, EIO));
+    if (command === COMMAND.write) answer(leg.write(Number(request.readBigUInt64BE(16)), await read(length)));
+    else if (command === COMMAND.flush) answer(leg.flush());
+    else reply(EIO);
+  }
+}
+
+/** Declines every option, upon which a client asks for the export in the oldest way. */
+async function negotiate(stream: Duplex, read: (count: number) => Promise<Buffer>): Promise<void> {
+  stream.write(Buffer.concat([GREETING, bigEndian(HANDSHAKE_FLAGS, 2)]));
+  if ((await read(4)).readUInt32BE() !== HANDSHAKE_FLAGS) throw new Error('the NBD client is too old');
+  for (;;) {
+    const header = await read(16);
+    const [option, length] = [header.readUInt32BE(8), header.readUInt32BE(12)];
+    if (length > OPTION_BYTES_MAX) throw new Error('the NBD option is too long');
+    await read(length);
+    if (option === OPTION_EXPORT_NAME) return;
+    stream.write(Buffer.concat([OPTION_REPLY_MAGIC, bigEndian(option, 4), bigEndian(UNSUPPORTED, 4), bigEndian(0, 4)]));
+  }
+}

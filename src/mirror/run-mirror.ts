@@ -1,0 +1,90 @@
+import { mkdir, readdir, rm } from 'node:fs/promises';
+import { createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { copyLabel } from '../api/mirror-record.ts';
+import type { Node } from '../api/objects.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { createEventRecorder } from '../client/event-recorder.ts';
+import { createInformer } from '../client/informer.ts';
+import { nodes, persistentVolumes } from '../client/resources.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Log } from '../process/log.ts';
+import { runTogether } from '../process/run-together.ts';
+import { untilAborted } from '../process/until-aborted.ts';
+import { listenWhenFree } from '../wire/listen-when-free.ts';
+import { answerBoard, answerKubelet } from './answer-calls.ts';
+import { boardCaller, createBoardServer, type MirrorIdentity } from './board-calls.ts';
+import { VolumeKeeper } from './volume-keeper.ts';
+import { clearDaemonFolder } from './volume-mount.ts';
+
+/** What runMirror() works with. */
+export interface MirrorOptions {
+  readonly client: ApiClient;
+  /** This board's Node. */
+  readonly board: string;
+  readonly identity: MirrorIdentity;
+  /** Where this board listens; all boards use the same port. */
+  readonly host: string;
+  readonly port: number;
+  readonly runDir: string;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Serves this board's copies of mirrored volumes until aborted, and then closes them. */
+export async function runMirror(options: MirrorOptions, signal: AbortSignal): Promise<void> {
+  const { client, board, identity, host, port, runDir, clock, log } = options;
+  await mkdir(join(runDir, 'users'), { recursive: true, mode: 0o700 });
+  await clearDaemonFolder(join(runDir, 'daemons'));
+  await rm(join(runDir, 'socket'), { force: true });
+  const informer = createInformer(client, persistentVolumes, { labelSelector: copyLabel(board), clock, log });
+  const recorder = createEventRecorder({ client, component: 'mirrored-volumes', host: board, clock, log });
+  const boardNodes = createInformer(client, nodes, { transform: addressesOnly, clock, log });
+  const call = boardCaller(identity, async (other) => {
+    await boardNodes.synced(signal);
+    const { addresses = [] } = boardNodes.lister.get('', other)?.status ?? {};
+    const address = addresses.find(({ type }) => type === 'InternalIP')?.address;
+    if (address === undefined) throw new Error(`${other} has no address`);
+    return { host: address, port };
+  });
+  const context = { client, board, runDir, call, recorder, clock, log };
+
+  const serve = async (stop: AbortSignal): Promise<void> => {
+    const keepers = new Map<string, VolumeKeeper>();
+    const running: Promise<void>[] = [];
+    const keep = (name: string): void => {
+      if (!keepers.has(name)) {
+        const keeper = new VolumeKeeper(context, name);
+        keepers.set(name, keeper);
+        running.push(keeper.run(stop));
+      }
+      keepers.get(name)?.ring();
+    };
+    for (const name of await readdir(join(runDir, 'users'))) if (!name.startsWith('.')) keep(name);
+    informer.onChange((before, now) => keep((now ?? before)?.metadata?.name ?? ''));
+    const keeperOf = (name: unknown): VolumeKeeper => {
+      const keeper = stop.aborted ? undefined : keepers.get(String(name));
+      if (keeper === undefined) throw new Error(`${board} serves no copy of the volume now`);
+      return keeper;
+    };
+    const boards = createBoardServer(identity, (socket, caller) => void answerBoard(socket, caller, keeperOf));
+    const kubelet = createServer((socket: Socket) => void answerKubelet(socket, keeperOf));
+    listenWhenFree(boards, { host, port }, log);
+    listenWhenFree(kubelet, { path: join(runDir, 'socket') }, log);
+    await untilAborted(stop);
+    await Promise.all(running);
+    boards.close();
+    kubelet.close();
+  };
+  await runTogether([informer, boardNodes, recorder, { run: serve }], signal);
+}
+
+function addressesOnly({ metadata, status }: Node): Node {
+  const { name = '', uid = '', resourceVersion = '' } = metadata ?? {};
+  return {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name, uid, resourceVersion },
+    status: { addresses: status?.addresses ?? [] },
+  };
+}

@@ -1,0 +1,123 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { EXPORT_NAME, NbdClient } from './nbd-client.ts';
+
+const PROGRAM = 'qemu-storage-daemon';
+const START_MS = 30_000;
+/** A write under way may have to wait until a lost peer is marked stale. */
+const STOP_MS = 10_000;
+
+/** Files of a daemon, in a folder of its own. */
+export function daemonFiles(dir: string): { readonly nbd: string; readonly leg: string; readonly disk: string } {
+  return { nbd: join(dir, 'nbd'), leg: join(dir, 'leg'), disk: join(dir, 'disk') };
+}
+
+/** What a daemon serves. */
+export interface DaemonOptions {
+  readonly dir: string;
+  readonly image: string;
+  /**
+   * `copy`: the image by NBD, for a writer on another board. `writer`: the file `disk`, whose writes go to the image and to
+   * the socket `leg` and need both; and the image by NBD, read-only, for repairs.
+   */
+  readonly role: 'copy' | 'writer';
+}
+
+/** One process of QEMU's storage daemon, which does all reading and writing of one image. */
+export class StorageDaemon {
+  /** Settles with the first trouble: an error of the image's disk, or the end of the process. */
+  readonly trouble: Promise<{ readonly why: string; readonly isDisk: boolean }>;
+  readonly #child: ChildProcess;
+  readonly #socket: string;
+  readonly #exited: Promise<number | null>;
+  readonly #started = Promise.withResolvers<void>();
+  #hasFailedRequest = false;
+
+  /** @throws Error with the daemon's own words */
+  static async start(options: DaemonOptions): Promise<StorageDaemon> {
+    const daemon = new StorageDaemon(options);
+    const timer = setTimeout(() => void daemon.kill(), START_MS);
+    const failure = await Promise.race([daemon.#started.promise, daemon.trouble]).finally(() => clearTimeout(timer));
+    if (failure === undefined) return daemon;
+    await daemon.kill();
+    throw new Error(failure.why);
+  }
+
+  private constructor(options: DaemonOptions) {
+    const child = spawn(PROGRAM, daemonArguments(options), { stdio: 'pipe' });
+    const trouble = Promise.withResolvers<{ why: string; isDisk: boolean }>();
+    let said = '';
+    this.#child = child;
+    this.#socket = daemonFiles(options.dir).nbd;
+    this.trouble = trouble.promise;
+    child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-400)));
+    child.on('error', () => (said = 'it is not installed: the playbook installs qemu-utils'));
+    this.#exited = new Promise((resolve) => child.on('close', resolve));
+    void this.#exited.then(() =>
+      trouble.resolve({ why: `${PROGRAM} ended: ${said.trim() || 'killed'}`, isDisk: false }),
+    );
+    // The monitor (QMP) answers once all options are carried out, and then reports each failed request of a leg.
+    child.stdin.on('error', () => undefined).write('{"execute":"qmp_capabilities"}\n');
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      if (line.startsWith('{"return"')) this.#started.resolve();
+      if (!line.includes('"QUORUM_')) return;
+      this.#hasFailedRequest = true;
+      const isDisk = line.includes('"node-name": "image"');
+      trouble.resolve({ why: isDisk ? 'the disk of this board fails' : 'a write failed', isDisk });
+    });
+  }
+
+  /** Where its NBD server listens. */
+  get socket(): string {
+    return this.#socket;
+  }
+
+  /** A new connection to the image; its owner closes it. */
+  connect(bytes: number): NbdClient {
+    return new NbdClient(connect(this.#socket), bytes);
+  }
+
+  /** Lets it finish the requests under way. @returns whether it did, and no request has ever failed */
+  async stop(): Promise<boolean> {
+    this.#child.kill('SIGTERM');
+    const timer = setTimeout(() => void this.kill(), STOP_MS);
+    const code = await this.#exited.finally(() => clearTimeout(timer));
+    return code === 0 && !this.#hasFailedRequest;
+  }
+
+  /** Settles when the process is gone, and with it every write that it had begun. */
+  async kill(): Promise<void> {
+    this.#child.kill('SIGKILL');
+    await this.#exited;
+  }
+}
+
+function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
+  const files = daemonFiles(dir);
+  const option = (name: string, value: object): string[] => [`--${name}`, JSON.stringify(value)];
+  // Direct: the page cache has the volume's files already, and a second copy would count against nobody's limit.
+  const file = { driver: 'file', filename: image, cache: { direct: true } };
+  const exporting = (node: string, writable: boolean): string[] => [
+    ...option('nbd-server', { addr: { type: 'unix', path: files.nbd } }),
+    ...option('export', { type: 'nbd', id: 'nbd', 'node-name': node, name: EXPORT_NAME, writable }),
+  ];
+  const common = [
+    '--chardev=stdio,id=monitor,signal=off',
+    '--monitor=chardev=monitor',
+    ...option('blockdev', { ...file, 'node-name': 'image' }),
+  ];
+  if (role === 'copy') return [...common, ...exporting('image', true)];
+  const quorum = { children: ['image', 'leg'], 'vote-threshold': 2, 'read-pattern': 'fifo' };
+  const fuse = { mountpoint: files.disk, writable: true, 'allow-other': 'off' };
+  return [
+    ...common,
+    // A node of its own: NBD does not share one with FUSE, which claims the right to resize it.
+    ...option('blockdev', { ...file, 'node-name': 'reader', 'read-only': true, locking: 'off' }),
+    ...exporting('reader', false),
+    ...option('blockdev', { driver: 'nbd', 'node-name': 'leg', server: { type: 'unix', path: files.leg } }),
+    ...option('blockdev', { driver: 'quorum', 'node-name': 'both', ...quorum }),
+    ...option('export', { type: 'fuse', id: 'fuse', 'node-name': 'both', ...fuse }),
+  ];
+}

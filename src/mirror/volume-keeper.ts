@@ -1,0 +1,239 @@
+import { errorText } from '../api/error-text.ts';
+import { boardsWith, copyOn } from '../api/mirror-record.ts';
+import { type CopyNote, isInDoubt, remove, settle, whyFenced } from '../api/mirror-rules.ts';
+import { isDeleting } from '../api/object-facts.ts';
+import type { ObjectReference, PersistentVolume } from '../api/objects.ts';
+import { Doorbell } from '../process/doorbell.ts';
+import { Turns } from '../process/turns.ts';
+import { ask, type MirrorContext, type Tell } from './mirror-context.ts';
+import { type Look, OwnCopy } from './own-copy.ts';
+import { RecordStore, Refusal } from './record-store.ts';
+import { Repairs } from './repairs.ts';
+import type { Replica } from './replica.ts';
+import { type VolumeUser, VolumeUsers } from './volume-users.ts';
+import type { Writer } from './writer.ts';
+
+/** Between two looks at a volume that is not as it should be. One that is, is looked at only when its record changes. */
+const AGAIN_MS = 3_000;
+const AT_REST_MS = 24 * 3_600_000;
+/** A disk may be mounted late, and its Node tells of another disk late too. */
+const MISSING_MS = 60_000;
+const NOTE_MS = 10_000;
+
+/** Looks after one volume on this board: mounts it for pods, lends it to other boards, repairs it, deletes it. */
+export class VolumeKeeper {
+  readonly #context: MirrorContext;
+  readonly #name: string;
+  readonly #store: RecordStore;
+  readonly #copy: OwnCopy;
+  readonly #users: VolumeUsers;
+  readonly #repairs: Repairs;
+  /** Everything that changes `#copy` or `#users` takes its turn. */
+  readonly #turns = new Turns();
+  readonly #bell = new Doorbell();
+  #claim: ObjectReference | undefined;
+  #missingSinceMs: number | undefined;
+
+  constructor(context: MirrorContext, name: string) {
+    this.#context = context;
+    this.#name = name;
+    this.#store = new RecordStore(context, name);
+    this.#copy = new OwnCopy(context, name, this.#store);
+    this.#users = new VolumeUsers(context, name);
+    this.#repairs = new Repairs(context, name, this.#tell);
+  }
+
+  /** The loan of the copy to another board, if there is one. */
+  get replica(): Replica | undefined {
+    return this.#copy.replica;
+  }
+
+  /** Has the volume looked at soon. */
+  readonly ring = (): void => this.#bell.ring();
+
+  /** Follows the record until aborted, and then closes the volume. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#context;
+    while (!signal.aborted) {
+      const isAtRest = await this.#reconcile().catch((error: unknown) => {
+        log.debug('a volume is looked at again', { volume: this.#name, error });
+        return false;
+      });
+      await this.#bell.wait({ ms: isAtRest ? AT_REST_MS : AGAIN_MS, settleMs: 0, clock }, signal);
+    }
+    await this.#inTurn(async () => {
+      await this.#copy.close();
+      const look = await this.#copy.look();
+      if (look !== undefined) await this.#copy.release(look.seen);
+    }).catch((error: unknown) => log.warn('a volume was not closed in order', { volume: this.#name, error }));
+  }
+
+  /** Opens and mounts the volume unless that is done. @returns the folder for the pod @throws Error for the pod's Event */
+  async mount(user: VolumeUser): Promise<string> {
+    return this.#inTurn(async () => {
+      await this.#clearFailure();
+      const writer = this.#copy.writer ?? (await this.#openForPod());
+      const folder = await writer.mount().catch((error: unknown) => {
+        writer.fail({ why: errorText(error), isDisk: false });
+        throw error;
+      });
+      await this.#users.add(user);
+      return folder;
+    }).finally(this.ring);
+  }
+
+  /** Notes that a pod has unmounted the volume. It is closed soon after the last one. */
+  async unmount(uid: string): Promise<void> {
+    await this.#inTurn(async () => this.#users.remove(uid)).finally(this.ring);
+  }
+
+  /** Lends the copy to the writer. @returns with the session of the copy's note */
+  async lend(board: string, session: string): Promise<{ readonly replica: Replica; readonly session: string }> {
+    return this.#inTurn(async () => {
+      const look = await this.#mustLook();
+      return { replica: await this.#copy.lend(look, { board, session }), session: look.note?.session ?? '' };
+    });
+  }
+
+  /** Notes for the writer that the copy is identical to its own. @throws Error when the loan has ended */
+  async noteFresh(replica: Replica, epoch: number): Promise<void> {
+    await this.#inTurn(async () => {
+      if (!replica.isOpen) throw new Error('the link has ended');
+      await replica.noteFresh(epoch);
+    });
+  }
+
+  /** The copy's note for a board that settles a doubt; nobody is writing to the copy then. */
+  async note(asker: string): Promise<CopyNote | null> {
+    return this.#inTurn(async () => {
+      const { seen, files } = await this.#mustLook();
+      if (copyOn(seen.record, asker) === undefined) throw new Error(`${asker} has no copy`);
+      if (this.#copy.writer !== undefined) throw new Error('the volume is open');
+      await this.#copy.close();
+      return (await files.readNote()) ?? null;
+    });
+  }
+
+  /** @returns whether nothing is left to do until the record changes */
+  async #reconcile(): Promise<boolean> {
+    // Before the turn: whoever has it may be waiting for a write that only this failure ends.
+    const { writer } = this.#copy;
+    if (writer !== undefined && writer.failure === undefined) await this.#failIfFenced(writer);
+    const look = await this.#inTurn(async () => this.#tidy());
+    if (look === undefined) return true;
+    const { seen, note } = look;
+    if (isInDoubt(seen, note)) return this.#settle(look);
+    const isFresh = copyOn(seen.record, this.#context.board)?.state === 'fresh' && note !== undefined;
+    const mayRepair = isFresh && (seen.record.writer?.board ?? this.#context.board) === this.#context.board;
+    const due = mayRepair ? await this.#repairs.due(seen.record) : [];
+    await this.#inTurn(async () => {
+      for (const board of due) this.#repairs.start(this.#copy.writer ?? (await this.#open()), board, this.ring);
+      if (this.#copy.writer === undefined || !this.#users.isEmpty || this.#repairs.isBusy) return;
+      await this.#copy.close();
+      this.ring();
+    });
+    const isWhole = boardsWith(seen.record, 'stale', 'partial').length === 0;
+    return this.#missingSinceMs === undefined && (isWhole || !mayRepair);
+  }
+
+  async #failIfFenced(writer: Writer): Promise<void> {
+    const seen = await this.#store.read();
+    const why = seen === undefined ? 'the volume is gone' : whyFenced(seen, writer.identity);
+    if (why !== undefined) writer.fail({ why, isDisk: false });
+  }
+
+  /** Ends what the record no longer allows. @returns undefined when the record has changed by it, or names no copy here */
+  async #tidy(): Promise<Look | undefined> {
+    const { board } = this.#context;
+    await this.#clearFailure();
+    await this.#users.replaceBroken();
+    const look = await this.#copy.look();
+    const { replica } = this.#copy;
+    if (replica !== undefined && (look === undefined || whyFenced(look.seen, replica.writer) !== undefined))
+      await replica.close();
+    if (look === undefined) return undefined;
+    const { seen, files, note } = look;
+    this.#claim = seen.volume.spec?.claimRef;
+    if (isDone(seen.volume) && this.#users.isEmpty) {
+      this.#copy.writer?.fail({ why: 'the volume is deleted', isDisk: false });
+      await this.#copy.close();
+      if (seen.volume.spec?.persistentVolumeReclaimPolicy === 'Delete') await files.remove();
+      const { writer: _, ...record } = seen.record;
+      await this.#store.put(seen, { ...record, copies: record.copies.filter((copy) => copy.board !== board) });
+      return undefined;
+    }
+    if (isInDoubt(seen, note)) return look;
+    return (await this.#copy.release(seen)) || (await this.#leave(look)) ? undefined : look;
+  }
+
+  /** Takes a copy out of the record that is replaced, or is not on the disk any more. @returns whether it did */
+  async #leave({ seen, files, note }: Look): Promise<boolean> {
+    const { board, clock } = this.#context;
+    const state = copyOn(seen.record, board)?.state;
+    const isMissing = state === 'partial' ? !(await files.hasDisk()) : note === undefined;
+    this.#missingSinceMs = isMissing ? (this.#missingSinceMs ?? clock.monotonicMs()) : undefined;
+    const isLost = clock.monotonicMs() - (this.#missingSinceMs ?? Infinity) >= MISSING_MS;
+    if (state !== 'retired' && !isLost) return false;
+    if (state !== 'retired') this.#tell('Warning', 'CopyMissing', `the copy on ${board} is missing from its disk`);
+    const record = remove(seen, board);
+    if (typeof record === 'string') return false;
+    await this.#copy.close();
+    await files.remove();
+    await this.#store.put(seen, record);
+    this.#missingSinceMs = undefined;
+    return true;
+  }
+
+  async #settle({ seen }: Look): Promise<boolean> {
+    const notes = new Map<string, CopyNote | null>();
+    await Promise.allSettled(
+      boardsWith(seen.record, 'fresh', 'stale', 'partial').map(async (board) => {
+        notes.set(board, await ask(this.#context, board, { op: 'note', volume: this.#name }, NOTE_MS));
+      }),
+    );
+    const record = settle(seen, notes);
+    if (typeof record === 'object') await this.#store.put(seen, record);
+    else this.#tell('Warning', 'RecordInDoubt', `the store was restored from a backup: ${record}`);
+    return false;
+  }
+
+  async #openForPod(): Promise<Writer> {
+    const look = await this.#mustLook();
+    const writer = await this.#copy.open(look, this.ring, this.#tell);
+    if (look.seen.record.content === 'blank') await this.#repairs.fill(writer, look.seen.record, this.ring);
+    return writer;
+  }
+
+  async #open(): Promise<Writer> {
+    return this.#copy.open(await this.#mustLook(), this.ring, this.#tell);
+  }
+
+  async #clearFailure(): Promise<void> {
+    const failure = this.#copy.writer?.failure;
+    if (failure === undefined) return;
+    this.#context.log.warn('a volume has failed', { volume: this.#name, why: failure.why });
+    if (!this.#users.isEmpty) this.#tell('Warning', 'VolumeFailed', `${this.#context.board}: ${failure.why}`);
+    this.#users.break(failure.why);
+    await this.#copy.close();
+  }
+
+  async #mustLook(): Promise<Look> {
+    const look = await this.#copy.look();
+    if (look === undefined) throw new Refusal(`${this.#context.board} has no copy of the volume`);
+    this.#claim = look.seen.volume.spec?.claimRef;
+    return look;
+  }
+
+  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    return this.#turns.run('', async () => this.#users.load().then(work));
+  }
+
+  readonly #tell: Tell = (type, reason, message) => {
+    if (this.#claim !== undefined) this.#context.recorder.record(this.#claim, type, reason, message);
+  };
+}
+
+/** Whether the volume is deleted and no claim holds it any more: `kubectl delete pv` on a bound one must cost no data. */
+function isDone(volume: PersistentVolume): boolean {
+  return isDeleting(volume) && volume.status?.phase !== 'Bound' && volume.status?.phase !== 'Pending';
+}

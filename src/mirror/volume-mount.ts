@@ -1,0 +1,107 @@
+import { access, mkdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { exec, execAny } from '../host/exec.ts';
+import { readMounts, unmountBelow } from '../host/mount.ts';
+import { Turns } from '../process/turns.ts';
+import { daemonFiles } from './storage-daemon.ts';
+
+/** Replaying a journal or writing dirty pages to a slow card, with a lost peer in between. */
+const SLOW = { timeoutMs: 5 * 60_000 };
+/**
+ * Not `mount -o loop`: that asks every loop device for its file, and so waits for any other volume that is stalled. Detaching
+ * a device that is held open has it free itself after its last user.
+ */
+const MOUNT = `device=$(losetup --find --show --direct-io=on "$0"); exec 3<"$device"; losetup --detach "$device"
+  mount -t ext4 -o errors=remount-ro "$device" "$1"; echo "$device"`;
+const GROW_UNMOUNTED = 'e2fsck -fp "$0"; [ $? -le 1 ] && resize2fs "$0"';
+const CAP_SYS_RESOURCE = 1n << 24n;
+
+/**
+ * The file system in a writer's file `disk`, on a loop device that frees itself at the unmount.
+ *
+ * Only child processes touch the file or the mount. This process carries their writes: were one of its own threads to wait
+ * for them, or to pass the open file to a child, it could wait for itself.
+ */
+export class VolumeMount {
+  readonly #dir: string;
+  readonly #point: string;
+  readonly #turns = new Turns();
+  #isMounted = false;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+    this.#point = join(dir, 'mount');
+  }
+
+  /**
+   * Mounts unless that is done.
+   * @param growth given when the file system is smaller than its image; it is mounted even if it cannot grow
+   * @returns the folder for pods: one level down, since databases dislike `lost+found`
+   */
+  async mount(growth?: { readonly onFailure: (error: Error) => void }): Promise<string> {
+    const data = join(this.#point, 'data');
+    await this.#turns.run('', async () => {
+      if (this.#isMounted) return;
+      await mkdir(this.#point, { recursive: true });
+      // Set first: after a failure it may be mounted, and quiet() must then fail rather than skip the freeze.
+      this.#isMounted = true;
+      const { disk } = daemonFiles(this.#dir);
+      // Growing while mounted goes through the journal, and so outlives a plug. Some containers lack the right to.
+      const isOnline = await mayResizeOnline();
+      if (growth !== undefined && !isOnline)
+        await exec(['sh', '-c', GROW_UNMOUNTED, disk], SLOW).catch(growth.onFailure);
+      const { stdout } = await exec(['sh', '-ec', MOUNT, disk, this.#point], SLOW);
+      if (growth !== undefined && isOnline) await exec(['resize2fs', stdout.trim()], SLOW).catch(growth.onFailure);
+      await exec(['mkdir', '--parents', '--mode=0777', data], SLOW);
+    });
+    return data;
+  }
+
+  /** Does `work` while no write is under way and none can begin. */
+  async quiet<T>(work: () => Promise<T>): Promise<T> {
+    return this.#turns.run('', async () => {
+      if (!this.#isMounted) return work();
+      // A folder that is not the mount would freeze the file system around it.
+      if (!(await readMounts()).some(({ path }) => path === this.#point)) throw new Error('the volume is not mounted');
+      try {
+        await exec(['fsfreeze', '--freeze', this.#point], SLOW);
+        return await work();
+      } finally {
+        await execAny(['fsfreeze', '--unfreeze', this.#point], SLOW);
+      }
+    });
+  }
+
+  /** Writes all dirty pages, and unmounts. A pod's own mount may keep the file system alive. */
+  async unmount(): Promise<void> {
+    await this.#turns.run('', async () => {
+      if (!this.#isMounted) return;
+      await exec(['sync', '--file-system', this.#point], SLOW);
+      await unmountBelow(this.#point);
+    });
+  }
+}
+
+/** @throws Error that names what this kernel lacks */
+export async function requireKernel(): Promise<void> {
+  for (const [name, path] of [
+    ['FUSE', '/dev/fuse'],
+    ['loop devices', '/dev/loop-control'],
+  ] as const)
+    await access(path).catch(() => {
+      throw new Error(`mirrored volumes need ${name}, and this board's kernel has no ${path}`);
+    });
+}
+
+/** Clears a folder of daemons that have ended. A frozen file system would keep its loop device for ever. */
+export async function clearDaemonFolder(dir: string): Promise<void> {
+  for (const { path, type } of await readMounts())
+    if (type === 'ext4' && path.startsWith(`${dir}/`)) await execAny(['fsfreeze', '--unfreeze', path]);
+  await unmountBelow(dir);
+  await rm(dir, { recursive: true, force: true });
+}
+
+async function mayResizeOnline(): Promise<boolean> {
+  const [, bits = '0'] = /^CapEff:\s*(\w+)/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
+  return (BigInt(`0x${bits}`) & CAP_SYS_RESOURCE) !== 0n;
+}

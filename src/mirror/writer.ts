@@ -1,0 +1,234 @@
+import { once } from 'node:events';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { errorText } from '../api/error-text.ts';
+import { boardsWith, type CopyState, type MirrorRecord, type MirrorWriter } from '../api/mirror-record.ts';
+import { freshNote, mark, type SeenRecord, type Verdict } from '../api/mirror-rules.ts';
+import { pause } from '../process/pause.ts';
+import { Turns } from '../process/turns.ts';
+import type { CopyFiles } from './copy-files.ts';
+import type { MirrorContext, Tell } from './mirror-context.ts';
+import { type Leg, serveLeg } from './nbd-leg.ts';
+import { PeerCopy } from './peer-copy.ts';
+import { PeerLink } from './peer-link.ts';
+import { type RecordStore, Refusal } from './record-store.ts';
+import { resync } from './resync.ts';
+import { daemonFiles, StorageDaemon } from './storage-daemon.ts';
+import { clearDaemonFolder, VolumeMount } from './volume-mount.ts';
+
+/** What a writer works with. */
+export interface WriterOptions {
+  readonly context: MirrorContext;
+  readonly volume: string;
+  readonly store: RecordStore;
+  readonly files: CopyFiles;
+  /** As open() has stored it, with `identity` as its writer. */
+  readonly record: MirrorRecord;
+  readonly identity: MirrorWriter;
+  readonly tell: Tell;
+  /** Called when the writer has failed. */
+  readonly onFailure: () => void;
+}
+
+/** Why a writer has failed. */
+export interface Failure {
+  readonly why: string;
+  readonly isDisk: boolean;
+}
+
+/** Writes wait so long for the API's word on a lost peer. Then they fail, since a process that waits for them cannot be killed. */
+const STALL_MS = 60_000;
+const RETRY_MS = 500;
+const GROUP_BYTES_MIN = 8 * 2 ** 20;
+
+/** A volume that is open on this board: one session, one storage daemon, one mount. */
+export class Writer {
+  readonly identity: MirrorWriter;
+  readonly #options: WriterOptions;
+  readonly #dir: string;
+  readonly #mount: VolumeMount;
+  /** Has every copy that the record may call fresh, from start() on. */
+  readonly #peers = new Map<string, PeerCopy>();
+  readonly #links = new Set<PeerLink>();
+  readonly #swaps = new Turns();
+  readonly #ended = new AbortController();
+  #record: MirrorRecord;
+  #daemon: StorageDaemon | undefined;
+  #failure: Failure | undefined;
+  #isStopping = false;
+
+  constructor(options: WriterOptions) {
+    this.#options = options;
+    this.identity = options.identity;
+    this.#record = options.record;
+    this.#dir = join(options.context.runDir, 'daemons', options.identity.session);
+    this.#mount = new VolumeMount(this.#dir);
+  }
+
+  /** Set once nothing can be written any more. */
+  get failure(): Failure | undefined {
+    return this.#failure;
+  }
+
+  /** Links the fresh copies or has them marked stale, then starts the daemon. @param before the session of our old note */
+  async start(before: string): Promise<void> {
+    const { context, files, record } = this.#options;
+    await files.writeNote(freshNote(record, this.identity.session));
+    const others = boardsWith(record, 'fresh').filter((board) => board !== context.board);
+    await Promise.all(others.map(async (board) => this.#linkFresh(board, before)));
+    const { leg, disk } = daemonFiles(this.#dir);
+    await mkdir(this.#dir, { recursive: true });
+    await writeFile(disk, '');
+    const server = createServer((socket) => {
+      server.close();
+      void serveLeg(
+        socket.on('error', () => undefined),
+        record.bytes,
+        this.#leg,
+      ).catch(() => socket.destroy());
+    });
+    await once(server.listen(leg), 'listening');
+    this.#daemon = await StorageDaemon.start({ dir: this.#dir, image: files.image, role: 'writer' }).finally(() =>
+      server.close(),
+    );
+    void this.#daemon.trouble.then((failure) => this.#isStopping || this.fail(failure));
+    this.#ended.signal.throwIfAborted();
+  }
+
+  /** @returns the folder for pods */
+  async mount(): Promise<string> {
+    const { files, record, tell } = this.#options;
+    const onFailure = ({ message }: Error): void => tell('Warning', 'FileSystemResizeFailed', message);
+    // ext4 leaves a last block group out that would be too small for its own tables.
+    const isSmall = (await files.fileSystemBytes()) + GROUP_BYTES_MIN < record.bytes;
+    return this.#mount.mount(isSmall ? { onFailure } : undefined);
+  }
+
+  /** Whether writes wait for the copy on this board. */
+  requires(board: string): boolean {
+    return this.#peers.get(board)?.isRequired === true;
+  }
+
+  /** Fills or repairs another board's copy, and has it count as fresh. One at a time for each. @returns bytes sent */
+  async repair(board: string): Promise<number> {
+    const { files, record } = this.#options;
+    const peer = this.#peer(board);
+    if (peer.isRequired || this.#daemon === undefined) throw new Error(`the copy on ${board} is in use`);
+    await this.#swap(this.#marking(board, 'partial'));
+    const link = await this.#link(board);
+    const reader = this.#daemon.connect(record.bytes);
+    try {
+      const quiet = this.#mount.quiet.bind(this.#mount);
+      const sent = await resync({ peer, link, reader, quiet, image: files.image, bytes: record.bytes });
+      await this.#noteFresh(peer, link);
+      await this.#swap((seen) => (peer.isLinkedBy(link) ? this.#marking(board, 'fresh')(seen) : 'it was lost again'));
+      return sent;
+    } catch (error) {
+      link.close();
+      throw error;
+    } finally {
+      reader.close();
+    }
+  }
+
+  /** Fails all writes, now and later. */
+  fail(failure: Failure): void {
+    if (this.#ended.signal.aborted) return;
+    this.#failure = failure;
+    this.#ended.abort(new Error(failure.why));
+    void this.#daemon?.kill();
+    for (const link of this.#links) link.close();
+    this.#options.onFailure();
+  }
+
+  /** Unmounts, and ends the daemon. @returns whether all fresh copies are identical */
+  async close(): Promise<'clean' | 'unclean'> {
+    const isClean = await this.#stopInOrder().catch(() => false);
+    this.#ended.abort(new Error('the volume is closed'));
+    await this.#daemon?.kill();
+    for (const link of this.#links) link.close();
+    // A swap under way may still write our note.
+    await this.#swaps.run('', async () => clearDaemonFolder(this.#dir));
+    return isClean && this.#failure === undefined ? 'clean' : 'unclean';
+  }
+
+  async #stopInOrder(): Promise<boolean> {
+    if (this.#failure !== undefined || this.#daemon === undefined) return false;
+    await this.#mount.unmount();
+    this.#isStopping = true;
+    if (!(await this.#daemon.stop())) return false;
+    await Promise.all([this.#leg.flush(), this.#options.files.sync()]);
+    return true;
+  }
+
+  readonly #leg: Leg = {
+    write: async (offset, data) =>
+      void (await Promise.all(this.#peers.values().map((peer) => peer.write(offset, data)))),
+    flush: async () => void (await Promise.all(this.#peers.values().map((peer) => peer.flush()))),
+  };
+
+  #peer(board: string): PeerCopy {
+    const peer =
+      this.#peers.get(board) ?? new PeerCopy(this.#options.record.bytes, (why) => this.#markStale(board, why));
+    this.#peers.set(board, peer);
+    return peer;
+  }
+
+  async #link(board: string): Promise<PeerLink> {
+    const { context, volume, record } = this.#options;
+    const link = await PeerLink.open(context, board, { volume, session: this.identity.session, bytes: record.bytes });
+    this.#links.add(link);
+    void link.ended.then(() => this.#links.delete(link));
+    if (this.#ended.signal.aborted) link.close();
+    return link;
+  }
+
+  async #linkFresh(board: string, before: string): Promise<void> {
+    const peer = this.#peer(board);
+    peer.base = before;
+    const link = await this.#link(board).catch(async (error: Error) => this.#markStale(board, error));
+    if (link === undefined) return;
+    peer.require(link);
+    if (link.session === before) await this.#noteFresh(peer, link).catch(async (error: Error) => peer.drop(error));
+    else await peer.drop(new Error('its copy is not the one that was closed'));
+  }
+
+  async #noteFresh(peer: PeerCopy, link: PeerLink): Promise<void> {
+    // The epoch is that of a moment at which writes wait for the copy.
+    if (!peer.isLinkedBy(link)) throw new Error('it was lost again');
+    await link.noteFresh(this.#record.epoch);
+    peer.base = this.identity.session;
+  }
+
+  /** Settles only when the record and our note say that the copy is stale. Otherwise the writer fails. */
+  async #markStale(board: string, why: Error): Promise<void> {
+    const { clock, log } = this.#options.context;
+    const { signal } = this.#ended;
+    signal.throwIfAborted();
+    log.warn('a copy is lost', { volume: this.#options.volume, board, why: why.message });
+    for (const endMs = clock.monotonicMs() + STALL_MS; ; await pause(clock, RETRY_MS, signal)) {
+      signal.throwIfAborted();
+      try {
+        return await this.#swap(this.#marking(board, 'stale'));
+      } catch (error) {
+        if (error instanceof Refusal) this.fail({ why: error.message, isDisk: false });
+        if (clock.monotonicMs() >= endMs)
+          this.fail({ why: `${board} is lost, and the cluster cannot be told: ${errorText(error)}`, isDisk: false });
+      }
+    }
+  }
+
+  #marking(board: string, state: CopyState): (seen: SeenRecord) => Verdict {
+    return (seen) => mark(seen, this.identity, board, state);
+  }
+
+  async #swap(rule: (seen: SeenRecord) => Verdict): Promise<void> {
+    const { store, files } = this.#options;
+    await this.#swaps.run('', async () => {
+      this.#ended.signal.throwIfAborted();
+      this.#record = await store.swap(rule);
+      await files.writeNote(freshNote(this.#record, this.identity.session));
+    });
+  }
+}
