@@ -11,6 +11,7 @@ import {
   VOLUME_NODE,
   type VolumeDisk,
 } from './local-volume.ts';
+import { isMirrored } from './mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, StorageClass } from './objects.ts';
 import {
   annotationOf,
@@ -138,7 +139,7 @@ export function growth(claim: PersistentVolumeClaim, volume: PersistentVolume): 
 /** Bytes that new claims may still ask for. */
 export function freeBytes(disk: VolumeDisk, volumes: readonly PersistentVolume[]): number {
   // A board also looks after folders that are on a file server.
-  const here = volumes.filter(({ spec }) => spec?.local !== undefined);
+  const here = volumes.filter((volume) => volume.spec?.local !== undefined || isMirrored(volume));
   return Math.max(0, disk.bytes - here.reduce((sum, volume) => sum + parseUnits(sizeOf(volume)), 0));
 }
 

@@ -1,3 +1,4 @@
+import { isMirrored, isUsableOn } from './mirror-record.ts';
 import { isDeleting } from './object-facts.ts';
 import { matchesNodeSelector } from './node-selector.ts';
 import type {
@@ -94,6 +95,7 @@ function hasAccessModes(claim: PersistentVolumeClaim, volume: PersistentVolume):
 
 /** Whether the volume can be reached from a node. */
 export function fitsNode(volume: PersistentVolume, node: NodePlace): boolean {
+  if (isMirrored(volume)) return isUsableOn(volume, node.name);
   const required = volume.spec?.nodeAffinity?.required;
   return required === undefined || matchesNodeSelector(required, node);
 }

@@ -11,6 +11,7 @@ import { createCertificateController } from './identity/certificates.ts';
 import { createClusterRoleAggregation } from './identity/cluster-role-aggregation.ts';
 import { createCronJobController } from './workloads/cron-job.ts';
 import { createDaemonSetController } from './workloads/daemon-set.ts';
+import { createDefaultClass } from './volumes/default-class.ts';
 import { createDeploymentController } from './workloads/deployment.ts';
 import { createDisruptionController } from './workloads/disruption.ts';
 import { createEndpointSliceMirroringController } from './services/endpoint-slice-mirroring.ts';
@@ -22,6 +23,8 @@ import { createLocalProvisioner } from './volumes/local-provisioner.ts';
 import { createLocalStorage } from './volumes/local-storage.ts';
 import { createJobController } from './workloads/job.ts';
 import { createLostVolumeNotices } from './volumes/lost-volume.ts';
+import { createMirrorFailover } from './volumes/mirror-failover.ts';
+import { createMirrorProvisioner } from './volumes/mirror-provisioner.ts';
 import { createNamespaceController } from './objects/namespace.ts';
 import { createNfsProvisioner } from './volumes/nfs-provisioner.ts';
 import { createNodeIpamController } from './nodes/node-ipam.ts';
@@ -104,6 +107,9 @@ export function allControllers(settings: ControllerSettings): readonly Entry[] {
     ['lost-volume-controller', 'persistent-volume-binder', createLostVolumeNotices],
     ['local-volume-provisioner', 'local-volume-provisioner', createLocalProvisioner],
     ['nfs-volume-provisioner', 'local-volume-provisioner', createNfsProvisioner],
+    ['mirrored-volume-provisioner', 'local-volume-provisioner', createMirrorProvisioner],
+    ['mirrored-volume-controller', 'mirrored-volume-controller', createMirrorFailover],
+    ['default-class-controller', 'local-volume-provisioner', createDefaultClass],
     ['local-storage-controller', 'local-volume-provisioner', createLocalStorage],
     [
       'certificatesigningrequest-signing-controller',

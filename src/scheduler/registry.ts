@@ -5,6 +5,7 @@ import { createDynamicResources } from './plugin/dynamic-resources.ts';
 import { createGangScheduling } from './plugin/gang-scheduling.ts';
 import { imageLocality } from './plugin/image-locality.ts';
 import { createInterPodAffinity } from './plugin/inter-pod-affinity.ts';
+import { createMirroredVolumes } from './plugin/mirrored-volumes.ts';
 import { createNodeAffinity } from './plugin/node-affinity.ts';
 import { nodeDeclaredFeatures } from './plugin/node-declared-features.ts';
 import { nodeName } from './plugin/node-name.ts';
@@ -35,6 +36,7 @@ export const PLUGINS: Readonly<Record<string, PluginFactory>> = {
   NodeVolumeLimits: createNodeVolumeLimits,
   VolumeBinding: createVolumeBinding,
   VolumeZone: createVolumeZone,
+  MirroredVolumes: createMirroredVolumes,
   PodTopologySpread: createPodTopologySpread,
   InterPodAffinity: createInterPodAffinity,
   DynamicResources: createDynamicResources,
@@ -69,4 +71,5 @@ export const DEFAULT_MULTI_POINT: readonly { readonly name: string; readonly wei
   { name: 'DefaultBinder' },
   { name: 'NodeDeclaredFeatures' },
   { name: 'GangScheduling' },
+  { name: 'MirroredVolumes' }, // Bramble's own
 ];

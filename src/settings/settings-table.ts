@@ -101,6 +101,14 @@ export const SETTINGS = {
     about: "The authority that signed the directory's own certificate, for an ACME server at home.",
   },
 
+  // Claims.
+  defaultClass: {
+    scope: 'cluster',
+    type: is.oneOf('local', 'mirrored'),
+    default: 'local',
+    about: 'The class of new claims that name none. `mirrored` keeps two copies on two boards.',
+  },
+
   // The API server.
   apiServerFlags: {
     scope: 'board',

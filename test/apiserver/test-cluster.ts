@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { createAuthority, createKey, issue } from '../../src/pki/pki.ts';
+import { type Authority, createAuthority, createKey, issue } from '../../src/pki/pki.ts';
 import type { ApiServerOptions } from '../../src/apiserver/options.ts';
 import { startFakeEtcd } from '../fake/etcd.ts';
 import { freePort } from '../fake/free-port.ts';
@@ -16,6 +16,7 @@ export interface TestCluster {
   readonly url: string;
   readonly folder: string;
   readonly ca: string;
+  readonly authority: Authority;
   readonly admin: { readonly certPem: string; readonly keyPem: string };
   /** Runs the system's kubectl as kubernetes-admin; gives stdout, throws with stderr. */
   readonly kubectl: (args: readonly string[], input?: string) => Promise<string>;
@@ -94,6 +95,7 @@ export async function startTestCluster({
     url,
     folder,
     ca: authority.certPem,
+    authority,
     admin,
     issueClient: client,
     kubectl: async (args, input) => {

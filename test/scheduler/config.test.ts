@@ -63,7 +63,7 @@ void t.test('readSchedulerConfig() takes what kube-scheduler --write-config-to w
     profileOf({ plugins })
       .plugins.filter.map(({ name }) => name)
       .filter((name) => !enabled.some((one) => one.name === name)),
-    ['GangScheduling'],
+    ['GangScheduling', 'MirroredVolumes'],
     'ours has one more',
   );
   t.end();

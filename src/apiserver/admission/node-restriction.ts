@@ -1,12 +1,14 @@
-import type { EndpointSlice, Pod, TokenRequest, UnknownObject } from '../../api/objects.ts';
+import type { EndpointSlice, PersistentVolume, Pod, TokenRequest, UnknownObject } from '../../api/objects.ts';
 import { qualifiedResource } from '../../api/kinds/kind.ts';
 import { FOLDER_FINALIZER, VOLUME_NODE } from '../../api/local-volume.ts';
+import { isMirrored } from '../../api/mirror-record.ts';
 import { forbidden, isReason } from '../../api/status.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
 import type { AuthorizationAttributes, Authorizer } from '../authorization/authorizer.ts';
 import { nodeNameOf } from '../authorization/node-identity.ts';
 import { referencesOf } from '../../api/pod-references.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
+import { whyNotMirrorChange } from './restrict-mirror.ts';
 import { restrictNode } from './restrict-node.ts';
 import { needsTokenFor } from './token-audiences.ts';
 
@@ -174,6 +176,10 @@ function tokenRequestFor(audience: string, { user, namespace, name }: AdmissionA
 /** Bramble's own: a board says of a volume on its disk that the folder is put away, and nothing else. */
 function restrictVolume(attributes: AdmissionAttributes, node: string): void {
   const [now, old] = [attributes.object, attributes.oldObject];
+  if (now !== null && old !== null && isMirrored(old as PersistentVolume)) {
+    const why = whyNotMirrorChange(old as PersistentVolume, now as PersistentVolume, node);
+    return why === undefined ? undefined : refuse(attributes, `node "${node}" ${why}`);
+  }
   if (now === null || old === null || old.metadata?.labels?.[VOLUME_NODE] !== node)
     return refuse(attributes, `node "${node}" can only update volumes on its own disk`);
   if (!sameJson(withoutFinalizer(now), withoutFinalizer(old)))

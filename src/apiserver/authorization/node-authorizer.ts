@@ -1,5 +1,6 @@
 import type { PolicyRule } from '../../api/objects.ts';
 import { VOLUME_NODE } from '../../api/local-volume.ts';
+import { copyLabel } from '../../api/mirror-record.ts';
 import type { AuthorizationAttributes, Authorizer, Decision } from './authorizer.ts';
 import type { NodeGraph } from './node-graph.ts';
 import { nodeNameOf } from './node-identity.ts';
@@ -127,6 +128,7 @@ function ownVolumes(request: AuthorizationAttributes, node: string, graph: NodeG
   if (verb === 'list' || verb === 'watch') {
     const home = labelSelector?.find(({ key, operator }) => key === VOLUME_NODE && operator === 'In');
     if (home?.values.length === 1 && home.values[0] === node) return ALLOW;
+    if (labelSelector?.some(({ key, operator }) => key === copyLabel(node) && operator === 'Exists')) return ALLOW;
   }
   // NodeRestriction looks at the object to see what a node may change of it.
   if (verb === 'patch') return graph.volumes.isAtHome(name, node) ? ALLOW : none(noRelation(node));

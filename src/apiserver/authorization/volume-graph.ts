@@ -1,4 +1,5 @@
 import { VOLUME_NODE } from '../../api/local-volume.ts';
+import { copyBoards } from '../../api/mirror-record.ts';
 import type { PersistentVolume } from '../../api/objects.ts';
 import type { Observer } from '../registry/registry-access.ts';
 
@@ -7,8 +8,8 @@ interface Entry {
   readonly claim: string;
   /** `namespace/name` of the Secrets that its driver needs on a node. */
   readonly secrets: readonly string[];
-  /** The Node whose disk has its folder; undefined for all but the class `local`. */
-  readonly home: string | undefined;
+  /** Nodes whose disks have its folder or its mirrored copies. */
+  readonly homes: readonly (string | undefined)[];
 }
 
 /** Which claim has which volume, and what that volume needs (plugin/pkg/auth/authorizer/node, AddPV). */
@@ -25,9 +26,9 @@ export class VolumeGraph implements Observer<PersistentVolume> {
     return [claim.slice(0, slash), claim.slice(slash + 1)];
   }
 
-  /** Whether the volume is a folder on this node's disk. */
+  /** Whether the volume is a folder on this node's disk, or has a mirrored copy there. */
   isAtHome(volume: string, node: string): boolean {
-    return this.#volumes.get(volume)?.home === node;
+    return this.#volumes.get(volume)?.homes.includes(node) === true;
   }
 
   /** Names of the volumes that need the Secret. */
@@ -48,7 +49,7 @@ export class VolumeGraph implements Observer<PersistentVolume> {
     const entry: Entry = {
       claim: `${claimRef?.namespace ?? ''}/${claimRef?.name ?? ''}`,
       secrets: secretsOf(volume),
-      home: volume.metadata?.labels?.[VOLUME_NODE],
+      homes: [volume.metadata?.labels?.[VOLUME_NODE], ...copyBoards(volume)],
     };
     this.#volumes.set(name, entry);
     for (const secret of entry.secrets)

@@ -4,6 +4,7 @@ import {
   CLOCK_DRIFT,
   consentsNeeded,
   GIVEN_UP,
+  isFencedByMirrors,
   isOnOneBoard,
   isSole,
   listIn,
@@ -48,7 +49,7 @@ export class SolePodRelease {
     const pod = await client.get(pods, namespace, name, { signal }).catch(notFound);
     if (pod === undefined || pod.metadata?.uid !== uid || !isDeleting(pod)) return;
     const volumes = await claimedVolumes(client, pod, signal);
-    if (volumes.some(isOnOneBoard)) return;
+    if (volumes.some(isOnOneBoard) || isFencedByMirrors(pod, volumes)) return;
     const { seconds, isOver } = await this.lookAt(board, signal);
     if (seconds === undefined || !(await this.#isGivenUp(pod, seconds, signal)) || !isOver) return;
     await this.#noteUnmounted(board, volumes, signal);

@@ -98,9 +98,9 @@ export const createLocalStorage: CreateController = (context) => {
         if (before === undefined || was !== is) queue.add((now ?? before)?.metadata?.name ?? '');
       });
       volumes.onChange((before, now) => {
-        if (before !== undefined && now !== undefined && before.spec?.capacity === now.spec?.capacity) return;
-        const volume = now ?? before;
-        if (volume !== undefined) for (const name of BY_NODE.node(volume)) queue.add(name);
+        const [were, are] = [before, now].map((volume) => (volume === undefined ? [] : BY_NODE.node(volume)));
+        if (before?.spec?.capacity === now?.spec?.capacity && were?.length === are?.length) return;
+        for (const name of [...(were ?? []), ...(are ?? [])]) queue.add(name);
       });
     },
     reconcile: async (key, signal) => (key === CLASS ? ensureClass(signal) : tellCapacity(key, signal)),

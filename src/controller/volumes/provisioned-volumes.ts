@@ -1,4 +1,5 @@
 import { VOLUME_NODE } from '../../api/local-volume.ts';
+import { copyBoards } from '../../api/mirror-record.ts';
 import type { PersistentVolume } from '../../api/objects.ts';
 import { ignoring } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -6,11 +7,11 @@ import { persistentVolumes } from '../../client/resources.ts';
 
 /** What the provisioners of folders have in common, wherever the folders are. */
 
-/** Volumes by the node that looks after their folders. */
+/** Volumes by the node that looks after their folders, or by the nodes that have their mirrored copies. */
 export const BY_NODE = {
-  node: ({ metadata }: PersistentVolume): readonly string[] => {
-    const name = metadata?.labels?.[VOLUME_NODE];
-    return name === undefined ? [] : [name];
+  node: (volume: PersistentVolume): readonly string[] => {
+    const name = volume.metadata?.labels?.[VOLUME_NODE];
+    return name === undefined ? copyBoards(volume) : [name];
   },
 };
 

@@ -1,3 +1,4 @@
+import { isMirrored } from '../../api/mirror-record.ts';
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../api/objects.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import {
@@ -158,7 +159,10 @@ function planNode(view: VolumeView, { bound, unbound }: ClaimsOfPod, node: NodeI
   for (const { spec } of bound) {
     const volume = view.volumes.get('', spec?.volumeName ?? '');
     if (volume === undefined) return 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)';
-    if (!fitsNode(volume, node)) return "node(s) didn't match PersistentVolume's node affinity";
+    if (fitsNode(volume, node)) continue;
+    return isMirrored(volume)
+      ? 'node(s) had no fresh copy of a mirrored volume'
+      : "node(s) didn't match PersistentVolume's node affinity";
   }
   const bindings: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[] = [];
   const provisions: PersistentVolumeClaim[] = [];

@@ -207,7 +207,13 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
     allow('update', 'core', 'persistentvolumeclaims/status'),
     allow('get list watch', 'core', 'nodes'),
     allow('create get list watch', 'storage.k8s.io', 'storageclasses csidrivers'),
+    allow('update', 'storage.k8s.io', 'storageclasses', ['local', 'mirrored']),
     allow('create delete get list update watch', 'storage.k8s.io', 'csistoragecapacities'),
+    EVENTS,
+  ],
+  'mirrored-volume-controller': [
+    allow('delete list update', 'core', 'persistentvolumes'),
+    allow('delete', 'core', 'pods'),
     EVENTS,
   ],
   // Upstream's token controller signs for itself, with a key that ours has not.
