@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { ApiClient } from '../client/api-client.ts';
+import { acceptClaimLoss } from '../shelf/claims/accept-loss.ts';
 import { copyClaim, listClaimCopies } from '../shelf/claims/claim-copies.ts';
 import { type ClaimSummary, readClaimObjects, summarizeClaims } from '../shelf/claims/claim-list.ts';
 import { type DeletedClaim, listDeleted } from '../shelf/claims/deleted-claims.ts';
@@ -16,6 +17,7 @@ interface Flags extends ClusterFlags {
   readonly json?: boolean;
   readonly fromCopy?: boolean;
   readonly to?: string;
+  readonly board?: string;
 }
 
 /** `namespace` is that of -n, else that of the kubeconfig's context, as with kubectl. `onlyNamespace` is that of -n alone. */
@@ -54,6 +56,11 @@ export function registerClaimCommands(program: Command): void {
     const found = (await listDeleted(client)).filter(({ namespace }) => namespace === (onlyNamespace ?? namespace));
     return table(['NAMESPACE', 'CLAIM', 'SIZE', 'BOARD', 'DELETED', 'HOLDS'], found.map(deletedRow));
   });
+  add(
+    'accept-loss <claim>',
+    'go on with a stale copy of a mirrored claim: what it lacks is lost',
+    acceptClaimLoss,
+  ).requiredOption('--board <board>', 'the board whose copy counts from now on');
   add('copy <claim>', 'copy the data now', copyClaim).option('--wait', 'wait for the copy, and fail when it fails');
   add('copies <claim>', 'list the copies that there are', async (client, name, { namespace }) => {
     const rows = (await listClaimCopies(client, namespace, name)).map((copy) => [copy.name, copy.time, copy.place]);
@@ -72,16 +79,17 @@ async function run(name: string, flags: Flags, act: Act): Promise<void> {
 }
 
 function claimTable(summaries: readonly ClaimSummary[]): string {
-  const rows = summaries.map(({ namespace, name, boards, size, storageClass, schedule, lastCopy }) => [
+  const rows = summaries.map(({ namespace, name, boards, mirror, size, storageClass, schedule, lastCopy }) => [
     namespace,
     name,
-    boards.join(',') || '-',
+    mirror === undefined ? boards.join(',') || '-' : mirror.copies.join('; '),
     size,
     storageClass || '-',
     schedule ?? '-',
     lastCopy ?? 'never',
+    mirror?.outlivesPlug === true ? 'yes' : boards.length === 0 ? '-' : 'no',
   ]);
-  return table(['NAMESPACE', 'CLAIM', 'BOARD', 'SIZE', 'CLASS', 'SCHEDULE', 'LAST COPY'], rows);
+  return table(['NAMESPACE', 'CLAIM', 'BOARD', 'SIZE', 'CLASS', 'SCHEDULE', 'LAST COPY', 'OUTLIVES A PLUG'], rows);
 }
 
 function deletedRow({ namespace, name, size, board, time, trash }: DeletedClaim): string[] {

@@ -1,4 +1,6 @@
 import { copyTimeOf } from '../../api/copy-reports.ts';
+import { mirrorHealth } from '../../api/mirror-health.ts';
+import { boardsWith, recordOf } from '../../api/mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf, classOfClaim, requestedSize, sizeOf } from '../../api/persistent-volume.ts';
 import { copiesOf, COPY_SCHEDULE } from '../../api/volume-copies.ts';
@@ -19,6 +21,8 @@ export interface ClaimSummary {
   readonly name: string;
   /** Boards whose disks hold the data; empty for a claim without a volume, and for one on a file server. */
   readonly boards: readonly string[];
+  /** For a mirrored claim: each copy with its state, and whether any one board could be lost now. */
+  readonly mirror?: { readonly copies: readonly string[]; readonly outlivesPlug: boolean };
   readonly size: string;
   readonly storageClass: string;
   /** The annotation `bramble/copy`. */
@@ -42,10 +46,13 @@ export function summarizeClaims(objects: ClaimObjects): readonly ClaimSummary[] 
   return objects.claims.map((claim) => {
     const { namespace = '', name = '' } = claim.metadata ?? {};
     const { volume, home, node } = placeOf(claim, objects);
+    const record = volume === undefined ? undefined : recordOf(volume);
+    const health = record === undefined ? undefined : mirrorHealth(record, objects.nodes, { namespace, name });
     return {
       namespace,
       name,
-      boards: home === undefined ? [] : [home],
+      boards: record === undefined ? [home ?? []].flat() : boardsWith(record, 'fresh', 'stale', 'partial'),
+      ...(health === undefined ? {} : { mirror: { copies: health.copies, outlivesPlug: health.level === 'safe' } }),
       size: String(volume === undefined ? requestedSize(claim) : sizeOf(volume)),
       storageClass: classOfClaim(claim),
       schedule: annotationOf(claim, COPY_SCHEDULE) ?? null,

@@ -6,6 +6,7 @@ import { isReason } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, pods } from '../../client/resources.ts';
 import { type Clock, systemClock } from '../../process/clock.ts';
+import { lastFreshCopies } from './last-fresh-copies.ts';
 
 const LOOK_MS = 2_000;
 const READY_MS = 300_000;
@@ -43,7 +44,10 @@ export async function answered<T>(ask: () => Promise<T>, clock: Clock): Promise<
   }
 }
 
-/** Evicts all that has a controller which makes it anew, and waits until it is gone. @throws Error that names who is left */
+/**
+ * Evicts all that has a controller which makes it anew, and waits until it is gone; first until each mirrored volume has a
+ * fresh copy elsewhere. @throws Error that names who is left
+ */
 export async function drainBoard(
   client: ApiClient,
   board: string,
@@ -51,6 +55,13 @@ export async function drainBoard(
 ): Promise<void> {
   const endMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
+    const exposed = await answered(async () => lastFreshCopies(client, board), clock);
+    if (exposed.length > 0) {
+      if (clock.monotonicMs() >= endMs)
+        throw new Error(`${board} has the only fresh copy of ${exposed.join(', ')}: see bramble status`);
+      await clock.sleepMs(LOOK_MS, new AbortController().signal);
+      continue;
+    }
     const fieldSelector = `spec.nodeName=${board}`;
     const { items } = await answered(async () => client.list(pods, { fieldSelector }), clock);
     const left = items.filter(moves).filter(only);

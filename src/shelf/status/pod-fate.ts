@@ -1,12 +1,13 @@
 import { isConditionTrue } from '../../api/condition.ts';
 import { evictionTimeMs, isDisrupted } from '../../api/eviction-rules.ts';
+import { isMirrored, isUsableOn } from '../../api/mirror-record.ts';
 import { controllerRefOf } from '../../api/object-facts.ts';
 import type { Node, PersistentVolume, Pod } from '../../api/objects.ts';
 import { claimNamesOf } from '../../api/persistent-volume.ts';
 import { mayRunOn } from '../../api/placement-rules.ts';
 import { addResources, podRequests, readResources, type Resources } from '../../api/pod-requests.ts';
 import { matchesLabels, selectorOf } from '../../api/selector.ts';
-import { isOnOneBoard, isSole } from '../../api/sole-pod.ts';
+import { isFencedByMirrors, isOnOneBoard, isSole } from '../../api/sole-pod.ts';
 import { untoleratedTaint } from '../../api/toleration.ts';
 import type { Advice } from '../../health/health-rules.ts';
 import type { Shelf } from './shelf.ts';
@@ -53,13 +54,19 @@ export function podFates(shelf: Shelf, loss: Loss): (pod: Pod) => PodFate {
     const volumes = volumesOf(pod, shelf);
     if (volumes.some(isOnOneBoard))
       return { text: `its data is only on ${board}`, next: 'a claim of the class mirrored outlives its board' };
+    if (
+      volumes.some(
+        (volume) => isMirrored(volume) && !targets.some(({ node }) => isUsableOn(volume, node.metadata?.name ?? '')),
+      )
+    )
+      return { text: `its only fresh copy is on ${board}`, next: 'bramble claim list' };
     if (!loss.hasMajority) return { text: 'nothing moves without a majority of control boards', next: '' };
     if (isFrozen)
       return { text: 'nothing moves while most boards are away', next: 'bring the other boards back first' };
     const evictMs = evictionTimeMs([UNREACHABLE], pod.spec?.tolerations ?? [], 0);
     if (evictMs === undefined)
       return { text: 'it tolerates a lost board for ever', next: 'give its toleration tolerationSeconds' };
-    const fenceSeconds = isSole(pod) ? loss.fenceSeconds : 0;
+    const fenceSeconds = isSole(pod) && !isFencedByMirrors(pod, volumes) ? loss.fenceSeconds : 0;
     if (fenceSeconds === undefined)
       return { text: `it must never run twice, and ${board} has no watchdog that would end it`, next: '' };
     const refusal = place(pod, volumes, targets);

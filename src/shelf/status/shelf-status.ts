@@ -4,6 +4,7 @@ import { type Advice, adviceOf } from '../../health/health-rules.ts';
 import { ago } from './ago.ts';
 import { copyProblems } from './copy-problems.ts';
 import { type Metrics, valueOf } from './metric-text.ts';
+import { mirrorProblems } from './mirror-problems.ts';
 import { podProblems } from './pod-problems.ts';
 import type { Shelf } from './shelf.ts';
 
@@ -63,6 +64,7 @@ export function shelfStatus(shelf: Shelf): ShelfStatus {
       ...versionProblems(boards),
       ...kubeconfigProblems(shelf),
       ...copyProblems(shelf),
+      ...mirrorProblems(shelf),
       ...podProblems(shelf.pods),
     ],
   };
