@@ -37,10 +37,27 @@ export async function fetchDebianPrograms(): Promise<void> {
   try {
     const apt = await privateApt(work, missing);
     await apt('update', '-qq');
-    for (const suite of missing) await fetchSuite(apt, work, suite);
+    for (const suite of missing)
+      await fetchSuite(apt, work, suite, { names: WANTED[suite], to: join(debianBin(suite), '../..') });
   } finally {
     await rm(work, { recursive: true, force: true });
   }
+}
+
+/** Unpacks packages of Debian 13 that only a long proof needs, once. @returns the folder that stands for `/` */
+export async function unpackedPackages(names: readonly string[]): Promise<string> {
+  const tree = join(CACHE, `trixie-${names.join('-')}`);
+  if (existsSync(tree)) return tree;
+  await mkdir(CACHE, { recursive: true });
+  const work = await mkdtemp(join(CACHE, 'fetch-'));
+  try {
+    const apt = await privateApt(work, ['trixie']);
+    await apt('update', '-qq');
+    await fetchSuite(apt, work, 'trixie', { names, to: tree });
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+  return tree;
 }
 
 type Apt = (...argv: string[]) => Promise<unknown>;
@@ -68,16 +85,21 @@ async function privateApt(work: string, suites: readonly Suite[]): Promise<Apt> 
   return async (...argv) => exec(['sh', '-c', script, work, ...options, ...argv], { timeoutMs: APT_TIMEOUT_MS });
 }
 
-async function fetchSuite(apt: Apt, work: string, suite: Suite): Promise<void> {
-  await apt('download', '-qq', ...WANTED[suite].map((name) => `${name}/${suite}`));
+async function fetchSuite(
+  apt: Apt,
+  work: string,
+  suite: Suite,
+  { names, to }: { readonly names: readonly string[]; readonly to: string },
+): Promise<void> {
+  await apt('download', '-qq', ...names.map((name) => `${name}/${suite}`));
   const tree = join(work, suite);
   for (const file of (await readdir(work)).filter((name) => name.endsWith('.deb'))) {
     await exec(['dpkg-deb', '--extract', join(work, file), tree]);
     await rm(join(work, file));
   }
   // Whole or not there. Another test file may have been faster.
-  await rename(tree, join(debianBin(suite), '../..')).catch((error: unknown) => {
-    if (!existsSync(debianBin(suite))) throw error;
+  await rename(tree, to).catch((error: unknown) => {
+    if (!existsSync(to)) throw error;
   });
 }
 

@@ -1,0 +1,175 @@
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { NODE_DISK } from '../../src/api/local-volume.ts';
+import { boardsWith, type MirrorRecord } from '../../src/api/mirror-record.ts';
+import type { Node, PersistentVolumeClaim } from '../../src/api/objects.ts';
+import type { ApiClient } from '../../src/client/api-client.ts';
+import { readMirror } from '../../src/client/read-mirror.ts';
+import { nodes, persistentVolumes } from '../../src/client/resources.ts';
+import { mirroredVolume } from '../../src/controller/volumes/mirror-plan.ts';
+import { clearDaemonFolder } from '../../src/mirror/volume-mount.ts';
+import { issue } from '../../src/pki/pki.ts';
+import { callByLine } from '../../src/wire/line-call.ts';
+import { boardsTree, writeQemu } from './boards-tree.ts';
+import { startTestCluster } from '../apiserver/test-cluster.ts';
+import { clientAs } from '../controller/real-cluster.ts';
+import { freePort } from '../fake/free-port.ts';
+import { until } from '../rack/harness.ts';
+
+/** Boards' parts `mirror` with real storage daemons and mounts, on loopback, around a real API server. No controller runs. */
+export interface LoopbackShelf {
+  readonly client: ApiClient;
+  /** Makes a volume with a copy on each of the first `copies` boards. @returns its name */
+  create(size: string, copies?: number): Promise<string>;
+  record(volume: string): Promise<MirrorRecord>;
+  /** Waits until exactly these copies are fresh. */
+  untilFresh(volume: string, ...boards: string[]): Promise<void>;
+  untilClosed(volume: string): Promise<void>;
+  /** As the kubelet asks. @returns the folder */
+  mount(board: string, volume: string): Promise<string>;
+  /** Waits until the volume is closed. */
+  unmount(board: string, volume: string): Promise<void>;
+  image(board: string, volume: string): string;
+  /** Signals the board's part and its daemons. */
+  signal(board: string, signal: 'SIGSTOP' | 'SIGCONT'): void;
+  /** Kills the board's part and its daemons, and forgets its mounts. */
+  pull(board: string): Promise<void>;
+  plug(board: string): void;
+  /** The process group of the board's part and its daemons. */
+  group(board: string): number;
+  close(): Promise<void>;
+}
+
+/** Patience for everything on this shelf. */
+export const WAIT = { timeoutMs: 90_000, everyMs: 100, signal: new AbortController().signal };
+
+/** Why this machine cannot run a shelf; false when it can. */
+export function whyNoShelf(): string | false {
+  if (process.getuid?.() !== 0) return 'mounts need root';
+  if (!existsSync('/dev/fuse') || !existsSync('/dev/loop-control')) return 'no FUSE or no loop devices';
+  return boardsTree() === undefined && 'QEMU is taken from the tree of the rack, and no rack was up yet';
+}
+
+/** Runs this program again in a mount namespace of its own, and ends with it; returns at once in that namespace. */
+export function enterOwnMounts(): void {
+  if (process.env['BRAMBLE_OWN_MOUNTS'] !== undefined) return;
+  const argv = ['--mount', process.execPath, ...process.argv.slice(1)];
+  const env = { ...process.env, BRAMBLE_OWN_MOUNTS: '1' };
+  process.exit(spawnSync('unshare', argv, { stdio: 'inherit', env }).status ?? 1);
+}
+
+/** Starts the shelf. Call enterOwnMounts() first. */
+export async function startShelf(names: readonly string[]): Promise<LoopbackShelf> {
+  const cluster = await startTestCluster();
+  const port = await freePort();
+  const env = { ...process.env, PATH: `${await writeQemu(join(cluster.folder, 'bin'))}:${process.env['PATH']}` };
+  const dirOf = (board: string): string => join(cluster.folder, board);
+  const client = clientAs(cluster, cluster.admin);
+  const hostOf = (board: string): string => `127.0.0.${names.indexOf(board) + 2}`;
+  const boards: Node[] = [];
+  for (const name of names) {
+    const path = join(dirOf(name), 'disk');
+    await mkdir(path, { recursive: true });
+    const subject = { commonName: `system:node:${name}`, organizations: ['system:nodes'] };
+    const { authority } = cluster;
+    const pair = await issue({
+      authority,
+      subject,
+      usages: ['client', 'server'],
+      lifetimeMs: 86_400_000,
+      nowMs: Date.now(),
+    });
+    const files = { 'ca.crt': cluster.ca, 'node.crt': pair.certPem, 'node.key': pair.keyPem, 'disk/.disk': name };
+    for (const [file, text] of Object.entries(files)) await writeFile(join(dirOf(name), file), text);
+    const annotations = { [NODE_DISK]: JSON.stringify({ id: name, path, bytes: 2 ** 40 - boards.length }) };
+    const status = {
+      addresses: [{ type: 'InternalIP', address: hostOf(name) }],
+      conditions: [{ type: 'Ready', status: 'True' }],
+    };
+    boards.push(
+      await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name, annotations }, status }),
+    );
+  }
+  const running = new Map<string, ChildProcess>();
+  const ask = async (board: string, op: string, volume: string): Promise<unknown> => {
+    const socket = connect(join(dirOf(board), 'run/socket'));
+    const request = { op, volume, namespace: 'default', name: 'pod', uid: 'pod' };
+    return callByLine(socket, request, AbortSignal.timeout(WAIT.timeoutMs)).finally(() => socket.destroy());
+  };
+  let volumes = 0;
+  const shelf: LoopbackShelf = {
+    client,
+    async create(storage, copies = 2) {
+      const metadata = { namespace: 'default', name: 'data', uid: String((volumes += 1)), resourceVersion: '1' };
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } };
+      const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec } as PersistentVolumeClaim;
+      const storageClass = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', provisioner: '' } as const;
+      const facts = { nodes: boards, volumes: [], users: [], siblings: [], nowMs: 0 };
+      const volume = mirroredVolume(
+        claim,
+        { ...storageClass, parameters: { copies: String(copies) } },
+        names[0],
+        facts,
+      );
+      if (typeof volume === 'string') throw new Error(volume);
+      return (await client.create(persistentVolumes, volume)).metadata?.name ?? '';
+    },
+    record: async (volume) => until('a record', async () => (await readMirror(client, volume, 0))?.record, WAIT),
+    async untilFresh(volume, ...fresh) {
+      const isSo = async (): Promise<boolean> =>
+        boardsWith(await shelf.record(volume), 'fresh').join() === fresh.join();
+      await until(`the fresh copies are on ${fresh.join()}`, isSo, WAIT);
+    },
+    async untilClosed(volume) {
+      await until('the volume is closed', async () => (await shelf.record(volume)).writer === undefined, WAIT);
+    },
+    async mount(board, volume) {
+      // Asks whether the part has heard of the volume; a refusal of the mount itself is for the test to see.
+      await until(`${board} knows ${volume}`, async () => (await ask(board, 'unmount', volume)) === undefined, WAIT);
+      return String(await ask(board, 'mount', volume));
+    },
+    async unmount(board, volume) {
+      await ask(board, 'unmount', volume);
+      await shelf.untilClosed(volume);
+    },
+    image: (board, volume) => join(dirOf(board), 'disk/.mirrors', volume, 'image'),
+    group(board) {
+      const pid = running.get(board)?.pid;
+      if (pid === undefined) throw new Error(`${board} is off`);
+      return pid;
+    },
+    signal: (board, signal) => void process.kill(-shelf.group(board), signal),
+    async pull(board) {
+      const child = running.get(board);
+      if (child === undefined) return;
+      if (child.exitCode === null) {
+        process.kill(-shelf.group(board), 'SIGKILL');
+        await once(child, 'exit');
+      }
+      running.delete(board);
+      await clearDaemonFolder(join(dirOf(board), 'run'));
+    },
+    plug(board) {
+      const argv = [
+        join(import.meta.dirname, 'board-process.ts'),
+        cluster.url,
+        dirOf(board),
+        board,
+        hostOf(board),
+        String(port),
+      ];
+      running.set(board, spawn(process.execPath, argv, { env, detached: true, stdio: ['ignore', 2, 2] }));
+    },
+    async close() {
+      await Promise.all(names.map(async (board) => shelf.pull(board)));
+      client.close();
+      await cluster.close();
+    },
+  };
+  for (const name of names) shelf.plug(name);
+  return shelf;
+}

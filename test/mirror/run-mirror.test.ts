@@ -1,0 +1,107 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { withRecord } from '../../src/api/mirror-record.ts';
+import { release, type Verdict } from '../../src/api/mirror-rules.ts';
+import { readMirror, type SeenVolume } from '../../src/client/read-mirror.ts';
+import { persistentVolumes } from '../../src/client/resources.ts';
+import { exec, execAny } from '../../src/host/exec.ts';
+import { until } from '../rack/harness.ts';
+import { enterOwnMounts, startShelf, WAIT, whyNoShelf } from './loopback-shelf.ts';
+import { NumberedWriter } from './numbered-writer.ts';
+
+const skip = whyNoShelf();
+if (skip === false) enterOwnMounts();
+const { default: t } = await import('tap');
+t.setTimeout(300_000);
+
+void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_000 }, async (t) => {
+  const shelf = await startShelf(['a', 'b']);
+  t.teardown(async () => shelf.close());
+  const volume = await shelf.create('32Mi');
+  const change = async (rule: (seen: SeenVolume) => Verdict): Promise<void> => {
+    const once = async (): Promise<unknown> => {
+      const seen = await readMirror(shelf.client, volume, 0);
+      const record = seen === undefined ? 'no record' : rule(seen);
+      if (typeof record === 'string') throw new Error(record);
+      return seen && shelf.client.update(persistentVolumes, withRecord(seen.volume, record));
+    };
+    await until('the record is changed', once, WAIT);
+  };
+  const fence = async (): Promise<void> =>
+    change((seen) => (seen.record.writer === undefined ? 'no writer' : release(seen, seen.record.writer, 'unclean')));
+  const hasAll = async (folder: string, { acknowledged }: NumberedWriter, what: string): Promise<void> => {
+    const found = (await exec(['cat', join(folder, 'log')])).stdout.trim().split('\n').map(Number);
+    const expected = Array.from({ length: acknowledged }, (_, index) => index + 1);
+    t.same(found.slice(0, acknowledged), expected, what);
+  };
+  const areIdentical = async (what: string): Promise<void> => {
+    const [a, b] = await Promise.all(['a', 'b'].map(async (board) => readFile(shelf.image(board, volume))));
+    t.ok(a !== undefined && b !== undefined && a.equals(b), what);
+    t.equal((await execAny(['e2fsck', '-fn', shelf.image('b', volume)])).code, 0, 'e2fsck finds nothing');
+  };
+
+  let folder = await shelf.mount('a', volume);
+  let writer = new NumberedWriter(folder);
+  await shelf.untilFresh(volume, 'a', 'b');
+  await writer.goesOn();
+  await t.rejects(shelf.mount('b', volume), /it is open on a/, 'there is one writer');
+
+  shelf.signal('b', 'SIGSTOP');
+  await writer.goesOn();
+  t.match(
+    (await shelf.record(volume)).copies[1],
+    { board: 'b', state: 'stale' },
+    'writes wait until a silent peer is stale',
+  );
+  shelf.signal('b', 'SIGCONT');
+  await shelf.untilFresh(volume, 'a', 'b');
+  await writer.goesOn();
+
+  shelf.signal('a', 'SIGSTOP');
+  await fence();
+  folder = await shelf.mount('b', volume);
+  shelf.signal('a', 'SIGCONT');
+  await writer.ended;
+  await hasAll(folder, writer, 'a paused writer wakes to errors, and its successor has all that was acknowledged');
+
+  writer = new NumberedWriter(folder);
+  await shelf.untilFresh(volume, 'a', 'b');
+  await writer.goesOn();
+  await Promise.all([shelf.pull('b'), shelf.pull('a')]);
+  await writer.ended;
+  for (const board of ['a', 'b']) shelf.plug(board);
+  await shelf.untilClosed(volume);
+  folder = await shelf.mount('a', volume);
+  await hasAll(folder, writer, 'after both plugs either copy has it all');
+  const large = async (): Promise<string> => (await execAny(['fallocate', '-l', '40M', join(folder, 'large')])).stderr;
+  t.match(await large(), /No space left/, 'the size is a hard limit');
+  await shelf.untilFresh(volume, 'a', 'b');
+  await shelf.unmount('a', volume);
+  await areIdentical('repaired copies are identical');
+
+  const grown = { spec: { capacity: { storage: '64Mi' } } };
+  await shelf.client.patch(persistentVolumes, { namespace: '', name: volume }, { type: 'merge', body: grown });
+  folder = await shelf.mount('b', volume);
+  t.equal(await large(), '', 'it grows at a mount');
+  await shelf.untilFresh(volume, 'a', 'b');
+  const backup = await shelf.record(volume);
+  await shelf.pull('a');
+  writer = new NumberedWriter(folder);
+  await writer.goesOn();
+  await writer.stop();
+  await shelf.unmount('b', volume);
+  await shelf.pull('b');
+  shelf.plug('a');
+  await t.rejects(shelf.mount('a', volume), /the copy on a is stale/, 'a stale copy does not take over');
+
+  // The record of before, as a restore leaves it: far behind the store's revision, and calling both copies fresh.
+  await change(() => ({ ...backup, epoch: backup.epoch - 1_000_000_000 }));
+  await t.rejects(shelf.mount('a', volume), /restored from a backup/, 'an old record is not believed');
+  shelf.plug('b');
+  await until('the copies are compared', async () => (await shelf.record(volume)).epoch > 0, WAIT);
+  await shelf.untilFresh(volume, 'a', 'b');
+  await shelf.untilClosed(volume);
+  await hasAll(await shelf.mount('a', volume), writer, 'the newest copy wins, and repairs the other without a pod');
+  await shelf.unmount('a', volume);
+  await areIdentical('a clean close leaves identical copies');
+});
