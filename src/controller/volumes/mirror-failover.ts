@@ -98,7 +98,8 @@ export const createMirrorFailover: CreateController = (context) => {
       });
       caches.pods.onChange((before, now) => {
         const pod = now ?? before;
-        if (pod !== undefined && (now === undefined || isDeleting(now))) caches.volumesOf(pod).forEach(add);
+        if (pod !== undefined && (before === undefined || now === undefined || isDeleting(now)))
+          caches.volumesOf(pod).forEach(add);
       });
     },
     reconcile: async (name, signal, queue) => {

@@ -125,12 +125,19 @@ void t.test('with only a stale copy left, claim and pod are told its age and the
   const shelf = await shelfOf(t, [boardWithDisk('w2')], ['w1']);
   shelf.client.seed(pods, podOf(['data']));
   await shelf.settle();
-  shelf.bind(mirrorRecord({ w1: 'fresh', w2: 'stale' }), { 'bramble/copy': 'nightly' });
+  shelf.bind(mirrorRecord({ w1: 'fresh', w2: 'stale' }));
   await shelf.settle();
   const said = await shelf.events('NoFreshCopy');
   t.equal(said.length, 2);
   t.match(said[0], /w2 stale since 2026-01-01T00:00:00Z.*bramble claim accept-loss data -n home --board w2$/);
-  t.equal((await shelf.events('NeverCopied')).length, 1, 'and that it has no backups');
+});
+
+void t.test('a mirrored claim that asks for backups is told that it gets none', async (t) => {
+  const shelf = await shelfOf(t, [boardWithDisk('w1'), boardWithDisk('w2')]);
+  await shelf.settle();
+  shelf.bind(mirrorRecord({ w1: 'fresh', w2: 'fresh' }), { 'bramble/copy': 'nightly' });
+  await shelf.settle();
+  t.equal((await shelf.events('NeverCopied')).length, 1);
 });
 
 void t.test('a copy whose board stays away is replaced, and retired only when its successor is fresh', async (t) => {
