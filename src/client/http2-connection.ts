@@ -13,7 +13,12 @@ export interface ConnectionLimits {
   readonly pingEveryMs: number;
   /** How long that sign may take before the connection is dead. Both together bound how late a pulled plug is noticed. */
   readonly pingTimeoutMs: number;
+  /** Time that handshakes and signs of life get on top of their limits now, for servers that have proved slow. */
+  readonly patienceMs?: () => number;
 }
+
+/** A connection was ended because its server gave no sign of life in time. */
+export class SilenceError extends Error {}
 
 /** A request as it is sent. */
 export interface HttpRequest {
@@ -147,7 +152,7 @@ export class Http2Connection {
         timer = undefined;
       };
       limit(limits.connectTimeoutMs);
-      socket.once('connect', () => limit(limits.tlsTimeoutMs ?? limits.connectTimeoutMs));
+      socket.once('connect', () => limit((limits.tlsTimeoutMs ?? limits.connectTimeoutMs) + (limits.patienceMs?.() ?? 0)));
       socket.once('secureConnect', () => {
         end();
         socket.off('error', reject);
@@ -192,10 +197,10 @@ export class Http2Connection {
   }
 
   /** Asks the server for a sign of life; without one in time the connection is ended. */
-  async probe(limitMs = this.#limits.connectTimeoutMs): Promise<void> {
+  async probe(limitMs = this.#limits.connectTimeoutMs + (this.#limits.patienceMs?.() ?? 0)): Promise<void> {
     await new Promise<void>((resolve) => {
       const timer = setTimeout(() => {
-        this.destroy(new Error('no sign of life from an idle connection'));
+        this.destroy(new SilenceError('no sign of life from an idle connection'));
         resolve();
       }, limitMs);
       const done = (): void => {
@@ -281,7 +286,7 @@ export class Http2Connection {
   /** Pings while nothing comes in, and ends the connection when the answer stays out. */
   #watchOver(): void {
     const factor = this.#socket.remoteAddress === '127.0.0.1' ? LOOPBACK_FACTOR : 1;
-    const [pingEveryMs, pingTimeoutMs] = [this.#limits.pingEveryMs * factor, this.#limits.pingTimeoutMs * factor];
+    const pingEveryMs = this.#limits.pingEveryMs * factor;
     let bytesSeen = this.#socket.bytesRead;
     let isAsked = false;
     clearInterval(this.#pingTimer);
@@ -291,8 +296,9 @@ export class Http2Connection {
       bytesSeen = bytes;
       if (!isQuiet || isAsked || this.#session.closed || this.#session.destroyed) return;
       isAsked = true;
+      const pingTimeoutMs = this.#limits.pingTimeoutMs * factor + (this.#limits.patienceMs?.() ?? 0);
       const check = (): void => {
-        if (isAsked) this.destroy(new Error(`no sign of life within ${pingTimeoutMs} ms`));
+        if (isAsked) this.destroy(new SilenceError(`no sign of life within ${pingTimeoutMs} ms`));
       };
       // What has come meanwhile is read first: this process may have had no processor time.
       this.#deadTimer = setTimeout(() => setImmediate(check), pingTimeoutMs);

@@ -1,12 +1,15 @@
 import { errorText } from '../api/error-text.ts';
 import { StatusError } from '../api/status.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
+import { Hesitation } from '../process/hesitation.ts';
 import { createLog, type Log } from '../process/log.ts';
 import { unlessAborted } from '../process/until-aborted.ts';
+import { probeTcp } from '../wire/tcp-probe.ts';
 import { Credentials, type ClientConfig } from './credentials.ts';
 import {
   Http2Connection,
   RequestLostError,
+  SilenceError,
   type ConnectionLimits,
   type HttpAnswer,
   type HttpRequest,
@@ -50,6 +53,8 @@ const DEFAULT_LIMITS: ConnectionLimits = {
   pingEveryMs: 1000,
   pingTimeoutMs: 1900,
 };
+/** Leaving a server that is only slow costs a handshake and all watches anew, which makes both sides slower still. */
+const AFTER_FALSE_ALARM = { firstMs: 2000, maxMs: 16_000, calmMs: 120_000 } as const;
 const REQUEST_TIMEOUT_MS = 30_000;
 const REFRESH_MS = 30_000;
 /** How long the nearest server may take to say that it is ready. */
@@ -75,6 +80,7 @@ export class Transport {
   readonly #credentials: Credentials;
   readonly #pool: ServerPool;
   readonly #limits: ConnectionLimits;
+  readonly #falseAlarms: Hesitation;
   readonly #closing = new AbortController();
   #connection: Http2Connection | undefined;
   /** The one in use, and retired ones whose watches go on. */
@@ -90,7 +96,8 @@ export class Transport {
     this.#log = options.log ?? createLog('client');
     this.#credentials = new Credentials(options.config, this.#clock, this.#log);
     this.#pool = new ServerPool(options.config.servers);
-    this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
+    this.#falseAlarms = new Hesitation(this.#clock, AFTER_FALSE_ALARM);
+    this.#limits = { ...DEFAULT_LIMITS, patienceMs: () => this.#falseAlarms.ms, ...options.limits };
     this.#refreshedMs = this.#clock.monotonicMs();
   }
 
@@ -288,7 +295,15 @@ export class Transport {
     void connection.ended.finally(() => {
       this.#open.delete(connection);
       this.#left(connection, connection.fault !== undefined);
+      if (connection.fault instanceof SilenceError) void this.#noteIfAlive(connection.server);
     });
+  }
+
+  /** A silent server whose kernel takes connections was only slow. Never throws. */
+  async #noteIfAlive(server: string): Promise<void> {
+    const { hostname, port } = new URL(server);
+    const result = await probeTcp(hostname, Number(port || 443), this.#limits.connectTimeoutMs);
+    if (result === 'answers') this.#falseAlarms.acted();
   }
 
   async #refresh(): Promise<void> {

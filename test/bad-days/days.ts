@@ -118,7 +118,8 @@ export const DAYS: readonly Day[] = [
         stage,
         stage.all.filter((board) => !majority(stage).includes(board)),
       );
-      await stage.answering();
+      await stage.answering(['site', 'inner', 'db', 'cache']);
+      // Longer than a fence, and than the bound of the Ingress.
       await stage.last(70, 0);
     },
   },

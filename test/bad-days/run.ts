@@ -63,6 +63,7 @@ try {
   const days = chosen.filter((day) => day.fits(stage));
   for (const day of seed === undefined || days.length === 0 ? days : drawn(days, new Random(seed))) {
     const played = await playDay(stage, day, stop.signal);
+    if (stop.signal.aborted) break;
     const outcome = isTimed ? played : { ...played, late: [] };
     console.log(lineOf(day, outcome));
     if (outcome.faults.length + outcome.late.length > 0) process.exitCode = 1;
@@ -73,6 +74,7 @@ try {
   await rack.restore();
   await tearDown(rack);
 }
+if (stop.signal.aborted) process.exit(130);
 const isClean = async (): Promise<boolean> => (await leftovers(rack)).length === 0;
 const left = await until('nothing is left', isClean, { timeoutMs: 150_000, everyMs: 3000, signal: stop.signal }).then(
   () => [],

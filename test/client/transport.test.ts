@@ -327,3 +327,34 @@ void t.test(
     client.close();
   },
 );
+
+void t.test('a server that was left for being slow gets more time from then on', async (t) => {
+  const server = await serveApi(createFakeApiClient(), pki);
+  /** Holds back what the server sends, as a busy process does, while its kernel takes connections. */
+  const fars = new Set<Socket>();
+  let knocks = 0;
+  const slow = createServer((near) => {
+    const far = connect(Number(new URL(server.url).port), '127.0.0.1');
+    fars.add(far.on('data', (chunk) => near.write(chunk)).on('error', () => undefined));
+    near.pipe(far);
+    near.on('error', () => undefined).on('close', () => ((knocks += Number(near.bytesRead === 0)), far.destroy()));
+  });
+  await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
+  const client = clientOf(configOf(`https://127.0.0.1:${(slow.address() as AddressInfo).port}`));
+  t.teardown(async () => {
+    client.close();
+    slow.close();
+    await server.close();
+  });
+  const write = async (name: string): Promise<unknown> => {
+    await client.request('GET', '/version');
+    const held = [...fars];
+    for (const far of held) far.pause();
+    const timer = setTimeout(() => held.forEach((far) => far.resume()), name === 'first' ? 60_000 : 1200);
+    return client.create(configMaps, configMap(name)).finally(() => clearTimeout(timer));
+  };
+  await t.rejects(write('first'), /no sign of life/);
+  const hasKnocked = (): boolean => knocks > 0;
+  while (!hasKnocked()) await new Promise((resolve) => setTimeout(resolve, 10));
+  t.match(await write('second'), { metadata: { name: 'second' } });
+});

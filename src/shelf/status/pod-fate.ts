@@ -71,7 +71,7 @@ export function podFates(shelf: Shelf, loss: Loss): (pod: Pod) => PodFate {
       return { text: `it must never run twice, and ${board} has no watchdog that would end it`, next: '' };
     const refusal = place(pod, volumes, targets);
     if (refusal !== undefined) return refusal;
-    const seconds = NOTICE_SECONDS + evictMs / 1000 + fenceSeconds + START_SECONDS;
+    const seconds = NOTICE_SECONDS + Math.max(evictMs / 1000, fenceSeconds) + START_SECONDS;
     const keepsFiles = pod.spec?.volumes?.some(({ hostPath }) => hostPath !== undefined) === true;
     return { seconds, text: keepsFiles ? `without the files of its hostPath on ${board}` : '', next: '' };
   };
