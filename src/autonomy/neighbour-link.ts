@@ -86,7 +86,7 @@ export class NeighbourLink {
     const server = makeHttpsServer(context, CONNECTIONS_MAX);
     server.on('request', (request, response) => void respond(answer, request, response));
     const renew = async (): Promise<void> => {
-      for (; !signal.aborted; await pause(clock, READ_AGAIN_MS / 6, signal)) {
+      for (; !signal.aborted; await pause(clock, READ_AGAIN_MS, signal)) {
         try {
           const now = await this.#read(files.server);
           if (now.cert !== context.cert) renewContext(server, now);

@@ -59,9 +59,9 @@ export class SavedObjects {
 
   /** As ApiClient.get(). */
   async get<T extends KubeObject>(resource: Resource<T>, namespace: string, name: string, options?: GetOptions) {
-    const { client, files, contact } = this.#options;
+    const { client, files } = this.#options;
     const file = fileOf({ resource, namespace, name });
-    const saved = contact.isAway && this.#isSaved(resource) ? await files.read<T | null>(file) : undefined;
+    const saved = this.#isFromDisk(resource) ? await files.read<T | null>(file) : undefined;
     if (saved?.value === null) throw new StatusError('NotFound', `${resource.plural} "${name}" not found`);
     if (saved !== undefined) return saved.value;
     try {
@@ -124,6 +124,12 @@ export class SavedObjects {
     return true;
   }
 
+  /** Once the API has listed pods, claims come from it alone: a new pod's claim may have the name of a saved one. */
+  #isFromDisk(resource: Resource<KubeObject>): boolean {
+    const isStorage = resource === persistentVolumeClaims || resource === persistentVolumes;
+    return this.#options.contact.isAway && this.#isSaved(resource) && !(isStorage && this.#pods !== undefined);
+  }
+
   #isSaved({ plural }: Resource<KubeObject>): boolean {
     return plural === secrets.plural ? this.#options.savesSecrets : KINDS.some((kind) => kind.plural === plural);
   }
@@ -138,9 +144,12 @@ export class SavedObjects {
       this.#changed.ring();
     }
     this.#read.set(file, volumeName);
-    if (need.resource === persistentVolumes && object !== null && !needsNoAttaching(object as PersistentVolume)) return;
-    const mark = `${object?.metadata?.uid} ${object?.metadata?.resourceVersion}`;
-    this.#options.files.put(file, { mark, value: object && withoutVersion(object) });
+    const isBarred =
+      need.resource === persistentVolumes && object !== null && !needsNoAttaching(object as PersistentVolume);
+    // Saved as missing, so that no older file of that name stays in use.
+    const kept = isBarred ? null : object;
+    const mark = `${kept?.metadata?.uid} ${kept?.metadata?.resourceVersion}`;
+    this.#options.files.put(file, { mark, value: kept && withoutVersion(kept) });
   }
 
   #needed(): ReadonlyMap<string, Need> {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { KubeObject, Pod, TokenRequest } from '../api/objects.ts';
 import type { ApiClient, ListScope, Resource, SavedList } from '../client/api-client.ts';
-import { leases, pods } from '../client/resources.ts';
+import { leases, nodes, pods } from '../client/resources.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { runTogether } from '../process/run-together.ts';
@@ -26,6 +26,8 @@ export interface SavedStateOptions {
 
 /** How long a start waits for the API before it goes by the disk. */
 export const START_PATIENCE_MS = 2_000;
+/** How much longer Services and policies wait while another board has the API: the saved ones may be a month old. */
+const OTHERS_HAVE_API_MS = 15_000;
 
 /** Keeps on the disk what a board needs to start without the API. README.md says what, and when it is used. */
 export class SavedState {
@@ -78,9 +80,10 @@ export class SavedState {
       recall: async (signal) => {
         await clock.sleepMs(Math.max(0, this.#startMs + START_PATIENCE_MS - clock.monotonicMs()), signal);
         const saved = (await this.#files.read<T[]>(file))?.value;
-        if (saved === undefined || !isOwnPods) return saved;
-        await nobodyHasApi(signal);
-        log.warn('the API is away: pods start as they were saved', { pods: saved.length });
+        // The Nodes say whom to ask.
+        if (saved === undefined || plural === nodes.plural) return saved;
+        await Promise.race([nobodyHasApi(signal), ...(isOwnPods ? [] : [clock.sleepMs(OTHERS_HAVE_API_MS, signal)])]);
+        if (isOwnPods) log.warn('the API is away: pods start as they were saved', { pods: saved.length });
         return saved;
       },
       keep: (all) => {

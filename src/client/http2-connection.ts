@@ -152,7 +152,9 @@ export class Http2Connection {
         timer = undefined;
       };
       limit(limits.connectTimeoutMs);
-      socket.once('connect', () => limit((limits.tlsTimeoutMs ?? limits.connectTimeoutMs) + (limits.patienceMs?.() ?? 0)));
+      socket.once('connect', () =>
+        limit((limits.tlsTimeoutMs ?? limits.connectTimeoutMs) + (limits.patienceMs?.() ?? 0)),
+      );
       socket.once('secureConnect', () => {
         end();
         socket.off('error', reject);

@@ -150,7 +150,7 @@ void t.test('a board starts from its disk without the API, whose word counts whe
   const { api, start, root } = await startShelf(t);
   seedHousehold(api);
   const first = await start('w1');
-  await until(async () => (await first.saved('object')).length === 5);
+  await until(async () => (await first.saved('object')).length === 6);
   await first.token();
   await first.stop();
   for (const file of await first.saved('')) {
@@ -178,7 +178,7 @@ void t.test('nothing is written for a restart, a heartbeat or the status of a po
   const { api, start, root } = await startShelf(t);
   seedHousehold(api);
   const first = await start('w1');
-  await until(async () => (await first.saved('object')).length === 5);
+  await until(async () => (await first.saved('object')).length === 6);
   await first.stop();
   const contents = async () =>
     Promise.all((await first.saved('')).map(async (file) => readFile(join(root, 'w1/saved', file), 'base64')));
@@ -207,7 +207,7 @@ void t.test(
     const { api, start } = await startShelf(t);
     seedHousehold(api);
     const first = await start('w1');
-    await until(async () => (await first.saved('object')).length === 5);
+    await until(async () => (await first.saved('object')).length === 6);
     await first.token();
     await first.stop();
     const other = await start('w1', { isAway: true, boundTo: 'another chip' });
@@ -215,7 +215,7 @@ void t.test(
     await other.stop();
 
     const second = await start('w1', { savesSecrets: false });
-    await until(async () => (await second.saved('object')).length === 4);
+    await until(async () => (await second.saved('object')).length === 5);
     await second.token();
     await second.stop();
     t.same(await second.saved('token'), []);
@@ -265,6 +265,20 @@ void t.test('without the API, boards tell each other where their pods are now, a
   t.same(await w1.autonomy.witnesses.ask('w2', ['a'], true), ['a']);
   for (const board of [w1, w2]) board.state.isAway = false;
   await until(() => ready() === '10.244.2.2,10.244.2.3,10.244.2.4');
+});
+
+void t.test('saved pods do not start while another board has the API', async (t) => {
+  const { api, start } = await startShelf(t);
+  seedHousehold(api);
+  const [first, other] = [await start('w1'), await start('w2')];
+  await Promise.all([first.ownPods.synced(first.signal), first.autonomy.informers.synced(first.signal)]);
+  await first.stop();
+  const second = await start('w1', { isAway: true });
+  await second.autonomy.informers.synced(second.signal);
+  t.same(second.names(), [], 'the cluster replaces them');
+  other.state.isAway = true;
+  await second.ownPods.synced(second.signal);
+  t.same(second.names(), ['web']);
 });
 
 void t.test('only boards of the cluster are answered, and only the board that was meant is believed', async (t) => {

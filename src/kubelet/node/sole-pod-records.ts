@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFolder } from '../../host/disk.ts';
@@ -24,7 +25,7 @@ export function solePodRecordsIn(folder: string): SolePodRecords {
     put: async (uid, witnesses) => writeFileAtomic(join(folder, uid), `${witnesses.join('\n')}\n`),
     async remove(uid) {
       await rm(join(folder, uid), { force: true });
-      await syncFolder(folder);
+      if (existsSync(folder)) await syncFolder(folder); // a full card may never have got it
     },
   };
 }

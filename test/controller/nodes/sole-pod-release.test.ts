@@ -1,11 +1,13 @@
 import t, { type Test } from 'tap';
 import type { Pod } from '../../../src/api/objects.ts';
-import { SOLE_PODS_END_WITHIN } from '../../../src/api/sole-pod.ts';
+import { releasingOf, SOLE_PODS_END_WITHIN } from '../../../src/api/sole-pod.ts';
 import { leases, nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../../src/client/resources.ts';
+import { createPodGarbageCollector } from '../../../src/controller/nodes/pod-gc.ts';
 import { SolePodRelease } from '../../../src/controller/nodes/sole-pod-release.ts';
 import { silentLog as log } from '../../../src/process/log.ts';
 import { FakeApiClient } from '../../fake/api-client.ts';
 import { createFakeClock } from '../../fake/clock.ts';
+import { startCluster } from '../cluster.ts';
 
 const KEY = { namespace: 'default', name: 'db-0' };
 
@@ -97,3 +99,36 @@ void t.test('a pod stays when its board may run it', async (t) => {
     t.notOk(await lost.look());
   });
 });
+
+void t.test(
+  'the collector releases a pod once its witnesses have given it up, and withdraws its request',
+  async (t) => {
+    const { client, clock } = startCluster(t, [createPodGarbageCollector]);
+    const setLease = (name: string, annotations: Record<string, string>): void =>
+      client.seed(leases, {
+        apiVersion: 'coordination.k8s.io/v1',
+        kind: 'Lease',
+        metadata: { namespace: 'kube-node-lease', name, annotations },
+      });
+    for (const name of ['w1', 'a', 'b', 'old'])
+      await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name } });
+    setLease('w1', { [SOLE_PODS_END_WITHIN]: '75 unless vouched for' });
+    setLease('old', {});
+    for (const name of ['a', 'b']) setLease(name, { 'bramble/given-up': '' });
+    const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true };
+    const metadata = { ...KEY, ownerReferences: [owner], annotations: { 'bramble/witnesses': 'a,b,old,removed' } };
+    const spec = { nodeName: 'w1', containers: [{ name: 'db', image: 'db' }] };
+    const uid = (await client.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec })).metadata?.uid ?? '';
+    const state = async () => [
+      (await client.list(pods)).items.length,
+      [...releasingOf(await client.get(nodes, '', 'w1'))],
+    ];
+    await clock.advance(100_000);
+    await client.delete(pods, KEY);
+    await clock.advance(10_000);
+    t.same(await state(), [1, [[uid, 75]]], 'a board of the last release and one that was removed are two of three');
+    setLease('a', { 'bramble/given-up': uid });
+    await clock.advance(5_000);
+    t.same(await state(), [0, []], "the board's silence was counted from before the eviction");
+  },
+);

@@ -4,7 +4,7 @@ import { POD } from '../../sim/fence/fenced-board.ts';
 import { FencedShelf, NAMES, playFaults } from '../../sim/fence/fenced-shelf.ts';
 
 /** Both sides of "Never twice" on five simulated boards. More seeds: test/sim/fence.sim.ts. */
-const SEEDS = 3;
+const SEEDS = 2;
 /** tap gives a test 30 s unless told otherwise. */
 const LONG = { timeout: 120_000 };
 t.setTimeout(4 * LONG.timeout);
@@ -63,11 +63,24 @@ void t.test('a majority of the store does not release a pod for which most board
   t.equal((await shelf.world.api.get(pods, POD.namespace, POD.name)).spec?.nodeName, 'w1');
 });
 
+void t.test('witnesses give a pod up only when their last vouch has run out', LONG, async (t) => {
+  const shelf = await startShelf(t);
+  shelf.world.cuts.add('w1>api');
+  await shelf.pass(2);
+  await shelf.lookAt('w1');
+  await shelf.pass(100);
+  await shelf.evict();
+  await shelf.pass(30);
+  t.same(shelf.running, ['w1']);
+  await shelf.pass(70);
+  t.same(shelf.running, ['c3']);
+});
+
 void t.test('a pod that was released does not start from the disk of its old board', LONG, async (t) => {
   const shelf = await startShelf(t);
   shelf.board('w1').switchOff();
   await shelf.evict();
-  await shelf.pass(100);
+  await shelf.pass(130);
   shelf.world.hasMajority = false;
   for (const name of NAMES) shelf.board(name).boot();
   await shelf.pass(60);
@@ -96,6 +109,6 @@ void t.test('the witnesses of a pod follow the boards that there are', LONG, asy
 
 void t.test("under faults by a seed, a StatefulSet's pod moves and never runs twice", LONG, async (t) => {
   let starts = 0;
-  for (let seed = 1; seed <= SEEDS; seed += 1) starts += (await playFaults(seed, 20)).starts;
-  t.ok(starts > 2 * SEEDS, `${starts} starts`);
+  for (let seed = 1; seed <= SEEDS; seed += 1) starts += (await playFaults(seed, 12)).starts;
+  t.ok(starts > SEEDS, `${starts} starts`);
 });

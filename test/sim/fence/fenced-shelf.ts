@@ -50,6 +50,11 @@ export class FencedShelf {
         this.world.cuts.add(`${inner}>${outer}`).add(`${outer}>${inner}`);
   }
 
+  /** The controller takes the board for lost, and counts its silence from now on. */
+  async lookAt(name: string): Promise<void> {
+    await this.#release.lookAt(name, NEVER).catch(() => undefined);
+  }
+
   /** As the eviction by taint. */
   async evict(): Promise<void> {
     if (this.world.hasMajority) await this.world.api.delete(pods, POD).catch(() => undefined);
@@ -75,6 +80,9 @@ export class FencedShelf {
     const { api, random } = this.world;
     const [pod] = (await api.list(pods)).items;
     if (pod !== undefined) return isDeleting(pod) ? this.#release.release(pod, NEVER) : undefined;
+    // As sole-pod-watch.ts: requests for pods that are gone are withdrawn.
+    const body = { metadata: { annotations: null } };
+    for (const name of NAMES) await api.patch(nodes, { namespace: '', name }, { type: 'merge', body });
     const spec = { nodeName: this.nextBoard ?? random.pick(NAMES) ?? '', containers: [{ name: 'db', image: 'db' }] };
     await api.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata: { ...POD, ownerReferences: [OWNER] }, spec });
   }
@@ -121,6 +129,7 @@ export async function playFaults(seed: number, steps: number): Promise<{ starts:
       () => (board.isStuck = true),
     ];
     for (let count = random.below(3); count >= 0; count -= 1) random.pick(acts)?.();
+    await shelf.lookAt(name);
     if (random.oneIn(2)) await shelf.evict();
     const before = starts();
     await shelf.pass(random.below(200));
