@@ -25,14 +25,17 @@ import { PodPolicies } from '../network/policy/pod-policies.ts';
 import { runNetwork } from '../network/run-network.ts';
 import { runProvisioner } from '../provisioner/run-provisioner.ts';
 import { runProxy } from '../proxy/run-proxy.ts';
+import { MAINTENANCE_PORT } from '../shelf/lifecycle/board-link.ts';
 import { type Board, STORE_STATUS_URL } from './board.ts';
 import { consoleAudit } from './console-audit.ts';
+import { runMaintenance } from './maintenance/run-maintenance.ts';
 import { nodeClient, openApiServers } from './node-client.ts';
 import { openAutonomy } from './open-autonomy.ts';
 import { protectServices } from './protect-services.ts';
 import { addressWatch } from './watch-address.ts';
 
 const KUBELET_PORT = 10_250;
+const MAINTENANCE = { host: '0.0.0.0', port: MAINTENANCE_PORT };
 const RUNTIME = 'unix:///run/containerd/containerd.sock';
 const RUNTIME_CONNECT_MS = 5_000;
 /** The unit's RuntimeDirectory: in memory. */
@@ -109,6 +112,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
         ...(control === undefined ? [] : [control]),
         { run: async (stop) => runMirrorUnit({ client, board: config.name, clock, log: log.part('mirror') }, stop) },
         ...addressWatch(board),
+        { run: async (stop) => runMaintenance({ board, client, listen: MAINTENANCE, root: '/' }, stop) },
         {
           run: async (stop) =>
             runKubeletCertificates({ client, files, nodeName: config.name, address, clock, log }, stop),

@@ -3,7 +3,8 @@ import { isReason } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { nodes } from '../client/resources.ts';
 
-const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane';
+/** The label of control boards' Nodes. */
+export const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane';
 
 const AGAIN_MS = 2_000;
 

@@ -204,6 +204,14 @@ export const SETTINGS = {
     about:
       "Seconds within which a hung board is certain to have restarted; fencing counts on it, and 0 switches fencing off. Default: the time of the board's watchdog, or 0 with one control board.",
   },
+  releaseKeys: {
+    scope: 'board',
+    place: 'top',
+    type: is.listOf(is.SSH_KEY),
+    default: [],
+    about:
+      'With any key here, `bramble upgrade` takes only releases that one of them has signed: `ssh-keygen -Y sign -n bramble-release -f KEY RELEASE`.',
+  },
 
   // The operating system.
   watchdogSeconds: {

@@ -41,6 +41,8 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
     ...aggregateTo('edit'),
     ...aggregateTo('admin'),
   }),
+  // Bound to nobody. Whoever has it is root on every board (board/maintenance/).
+  clusterRole('bramble:upgrade', [allow('list', 'core', 'nodes'), allow('create get', 'core', 'nodes/upgrade')]),
   clusterRole('bramble:controller-manager', CONTROLLER_MANAGER_RULES),
   // A root shell on a board. Administrators have it by their wildcard; the API server needs it towards kubelets.
   clusterRole('bramble:console', [allow('create get', 'core', 'nodes/console')]),
