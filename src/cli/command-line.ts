@@ -1,5 +1,7 @@
 import { Command } from 'commander';
 import { registerBackupCommands } from './backup-commands.ts';
+import { ownVersion } from '../host/own-version.ts';
+import { registerApplyCommand } from './apply-command.ts';
 import { registerBoardCommands } from './board-commands.ts';
 import { registerClaimCommands } from './claim-commands.ts';
 import { boardGroup } from './board-group.ts';
@@ -15,6 +17,10 @@ import { registerRackCommands } from './rack-commands.ts';
 import { registerInventoryCommand } from './inventory-command.ts';
 import { registerNotifyCommand } from './notify-command.ts';
 import { registerRemoveCommands } from './remove-commands.ts';
+import { registerCompletionCommand } from './completion-command.ts';
+import { registerLogsCommands } from './logs-commands.ts';
+import { registerPowerCommands } from './power-commands.ts';
+import { registerUpgradeCommand } from './upgrade-command.ts';
 import { registerStatusCommand } from './status-command.ts';
 import { registerTwinCommands } from './twin/twin-commands.ts';
 
@@ -27,7 +33,7 @@ export async function runCommandLine(): Promise<void> {
 export function commandLine(): Command {
   const program = new Command('bramble').description('Kubernetes for a shelf of Raspberry Pis');
   // What stands behind a command's name is that command's, also where an outer one has a flag of the same name.
-  program.enablePositionalOptions();
+  program.enablePositionalOptions().version(ownVersion());
   registerBoardCommands(program);
   registerImageCommand(program);
   registerFlashCommand(program);
@@ -35,6 +41,10 @@ export function commandLine(): Command {
   registerStatusCommand(program);
   registerPageCommands(program);
   registerConsoleCommand(boardGroup(program));
+  registerApplyCommand(program);
+  registerUpgradeCommand(program);
+  registerPowerCommands(program);
+  registerLogsCommands(program);
   registerDoctorCommand(program);
   registerHardwareCommand(program);
   registerClaimCommands(program);
@@ -45,5 +55,6 @@ export function commandLine(): Command {
   registerDrainCommands(program);
   registerTwinCommands(program);
   registerRackCommands(program);
+  registerCompletionCommand(program);
   return program;
 }

@@ -13,6 +13,8 @@ import { openBoard } from '../board/board.ts';
 import { nodeClient, openApiServers } from '../board/node-client.ts';
 import { boardChecks, type Check, type Patient } from '../board/doctor/board-checks.ts';
 import type { Advice } from '../health/health-rules.ts';
+import { boardNamed, openBoards } from '../shelf/lifecycle/open-boards.ts';
+import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.ts';
 
 /** What came of one check. */
 export interface Diagnosis {
@@ -26,29 +28,37 @@ const CLUSTER_MS = 10_000;
 
 /** Adds `bramble doctor`. */
 export function registerDoctorCommand(program: Command): void {
-  program
-    .command('doctor')
-    .description('check what this board needs to be part of a cluster, and say what to do (on a board, as root)')
+  withClusterFlags(program.command('doctor'))
+    .argument('[board]', 'a board of the cluster; without one, the board that this runs on, as root')
+    .description('check what a board needs to be part of a cluster, and say what to do')
     .option('--fix', 'mend what can be mended without harm to pods')
     .option('--json', 'print it for programs')
-    .action(async (flags: { fix?: true; json?: true }) => {
-      const files = boardFiles();
-      const patient: Patient = {
-        root: '/',
-        files,
-        run: async (argv) => execAny(argv),
-        diskUse: async () => {
-          const { blocks, bavail } = await statfs('/');
-          return 1 - bavail / blocks;
-        },
-        nowMs: Date.now(),
-      };
-      const checks = [...boardChecks(patient), { name: 'the cluster knows this board', find: cluster }];
-      const diagnoses = await examine(checks, flags.fix === true);
+    .action(async (name: string | undefined, flags: ClusterFlags & { fix?: true; json?: true }) => {
+      const isToFix = flags.fix === true;
+      const diagnoses = await (name === undefined ? examineHere(isToFix) : examineThere(name, flags, isToFix));
       const text = flags.json === true ? JSON.stringify(diagnoses, null, 2) : diagnoses.map(line).join('\n');
       print(text);
       if (diagnoses.some(({ state }) => state === 'wrong')) process.exitCode = 1;
     });
+}
+
+async function examineHere(isToFix: boolean): Promise<readonly Diagnosis[]> {
+  const patient: Patient = {
+    root: '/',
+    files: boardFiles(),
+    run: async (argv) => execAny(argv),
+    diskUse: async () => {
+      const { blocks, bavail } = await statfs('/');
+      return 1 - bavail / blocks;
+    },
+    nowMs: Date.now(),
+  };
+  return examine([...boardChecks(patient), { name: 'the cluster knows this board', find: cluster }], isToFix);
+}
+
+async function examineThere(name: string, flags: ClusterFlags, isToFix: boolean): Promise<readonly Diagnosis[]> {
+  const board = boardNamed(await withCluster(flags, 'doctor', openBoards), name);
+  return JSON.parse(await board.doctor(isToFix)) as Diagnosis[];
 }
 
 /** Goes through all checks, and mends where it may. What is wrong after that is told as wrong. */

@@ -60,7 +60,10 @@ void t.test('a trial is undone by its timer or by the next start, and stays once
     t.equal(readFileSync(path, 'utf8'), `${change.config}token: "${TOKEN}"\n`);
     board.trial(...step);
     const { release: runs, trial, undone, previous } = await admin.state();
-    t.same([runs.folder, trial, previous, undone], [FIRST, undefined, undefined, { id, why, errors: ['Error: it broke'] }]);
+    t.same(
+      [runs.folder, trial, previous, undone],
+      [FIRST, undefined, undefined, { id, why, errors: ['Error: it broke'] }],
+    );
     t.same([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], [before, 0o600]);
     await t.rejects(admin.confirm(id, true), /the trial has ended/);
   }
@@ -74,27 +77,34 @@ void t.test('a trial is undone by its timer or by the next start, and stays once
   t.same([runs.version, previous?.folder], ['0.4.0', FIRST]);
 });
 
-void t.test('a board with releaseKeys unpacks only what one of them has signed, whole and for its kind', LONG, async (t) => {
-  const keys = ['owner', 'stranger'].map((name) => join(folder, name));
-  for (const key of keys) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
-  const [owner = '', stranger = ''] = keys;
-  const { admin, root } = await startTestBoard(t, `releaseKeys: ["${readFileSync(`${owner}.pub`, 'utf8').trim()}"]\n`);
-  const signed = async (path: string, key: string, purpose = 'bramble-release'): ReturnType<typeof readRelease> => {
-    const options = { input: readFileSync(path), stdio: 'pipe' } as const;
-    writeFileSync(`${path}.sig`, execFileSync('ssh-keygen', ['-Y', 'sign', '-n', purpose, '-f', key], options));
-    return readRelease(path);
-  };
-  const path = makeRelease(folder, '0.5.0');
-  await t.rejects(admin.upload(await readRelease(path)), /has no signature/);
-  await t.rejects(admin.upload(await signed(path, stranger)), /by none of releaseKeys/);
-  await t.rejects(admin.upload(await signed(path, owner, 'git')), /by none of releaseKeys/);
-  await t.rejects(admin.upload(await signed(makeRelease(folder, '0.5.0', 'mips'), owner)), /is not for/);
-  const good = await signed(path, owner);
-  await t.rejects(admin.upload({ ...good, sha256: 'f'.repeat(64) }), /damaged on its way/);
-  t.same(readdirSync(join(root, 'opt')), ['bramble', FIRST]);
+void t.test(
+  'a board with releaseKeys unpacks only what one of them has signed, whole and for its kind',
+  LONG,
+  async (t) => {
+    const keys = ['owner', 'stranger'].map((name) => join(folder, name));
+    for (const key of keys) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
+    const [owner = '', stranger = ''] = keys;
+    const { admin, root } = await startTestBoard(
+      t,
+      `releaseKeys: ["${readFileSync(`${owner}.pub`, 'utf8').trim()}"]\n`,
+    );
+    const signed = async (path: string, key: string, purpose = 'bramble-release'): ReturnType<typeof readRelease> => {
+      const options = { input: readFileSync(path), stdio: 'pipe' } as const;
+      writeFileSync(`${path}.sig`, execFileSync('ssh-keygen', ['-Y', 'sign', '-n', purpose, '-f', key], options));
+      return readRelease(path);
+    };
+    const path = makeRelease(folder, '0.5.0');
+    await t.rejects(admin.upload(await readRelease(path)), /has no signature/);
+    await t.rejects(admin.upload(await signed(path, stranger)), /by none of releaseKeys/);
+    await t.rejects(admin.upload(await signed(path, owner, 'git')), /by none of releaseKeys/);
+    await t.rejects(admin.upload(await signed(makeRelease(folder, '0.5.0', 'mips'), owner)), /is not for/);
+    const good = await signed(path, owner);
+    await t.rejects(admin.upload({ ...good, sha256: 'f'.repeat(64) }), /damaged on its way/);
+    t.same(readdirSync(join(root, 'opt')), ['bramble', FIRST]);
 
-  await admin.upload(good);
-  const later = await signed(makeRelease(folder, '0.6.0'), owner);
-  await admin.upload(later);
-  t.same(readdirSync(join(root, 'opt')), ['bramble', FIRST, releaseFolder(later.sha256)], 'two releases at most');
-});
+    await admin.upload(good);
+    const later = await signed(makeRelease(folder, '0.6.0'), owner);
+    await admin.upload(later);
+    t.same(readdirSync(join(root, 'opt')), ['bramble', FIRST, releaseFolder(later.sha256)], 'two releases at most');
+  },
+);

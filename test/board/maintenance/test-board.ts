@@ -45,7 +45,8 @@ function writeFiles(root: string, files: Readonly<Record<string, string>>): void
   }
 }
 
-const packageJson = (version: string): string => JSON.stringify({ name: 'bramble', version, formats: { writes: 3, reads: [3] } });
+const packageJson = (version: string): string =>
+  JSON.stringify({ name: 'bramble', version, formats: { writes: 3, reads: [3] } });
 
 /** A tiny archive in the form of a release. @returns its path */
 export function makeRelease(folder: string, version: string, architecture: string = process.arch): string {
@@ -74,7 +75,8 @@ export async function startTestBoard(t: Test, settings = ''): Promise<TestBoard>
     'var/lib/bramble/pki/kubelet-server.key': serving.keyPem,
   });
   for (const path of stubs) chmodSync(join(root, path), 0o755);
-  for (const part of ['join', 'agent']) symlinkSync('/dev/null', join(root, `etc/systemd/system/bramble-${part}.service`));
+  for (const part of ['join', 'agent'])
+    symlinkSync('/dev/null', join(root, `etc/systemd/system/bramble-${part}.service`));
   symlinkSync(join(root, 'opt', FIRST), join(root, 'opt/bramble'));
   const path = process.env['PATH'];
   process.env['PATH'] = `${join(root, 'bin')}:${path}`;
@@ -97,7 +99,13 @@ export async function startTestBoard(t: Test, settings = ''): Promise<TestBoard>
     return linkTo({ name: 'w1', isControl: false, ...listen }, { ca: authorities.own.certPem, cert, key });
   };
   const admin = await linkAs('admin');
-  while (await admin.state().then(() => false, (error: Error) => error.message.includes('not running'))) await sleep(20);
+  while (
+    await admin.state().then(
+      () => false,
+      (error: Error) => error.message.includes('not running'),
+    )
+  )
+    await sleep(20);
   const script = join(files.data, 'upgrade/trial.sh');
   const trial = (...words: string[]): void =>
     void execFileSync('sh', [script, ...words], { env: { ...process.env, BRAMBLE_ROOT: root } });
@@ -106,7 +114,8 @@ export async function startTestBoard(t: Test, settings = ''): Promise<TestBoard>
 
 function reviewingClient(): ApiClient {
   const create = async <T extends KubeObject>(_: unknown, review: T): Promise<T> => {
-    const { user, resourceAttributes } = (review as { spec?: { user: string; resourceAttributes: Record<string, string> } }).spec ?? {};
+    const { user, resourceAttributes } =
+      (review as { spec?: { user: string; resourceAttributes: Record<string, string> } }).spec ?? {};
     const allowed = user === 'reader' && resourceAttributes?.['subresource'] === 'log';
     return { ...review, status: { allowed } };
   };
