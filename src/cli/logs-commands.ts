@@ -2,7 +2,7 @@ import { Argument, type Command } from 'commander';
 import { isMap } from '../settings/schema.ts';
 import { LOGGED_PARTS } from '../shelf/lifecycle/board-link.ts';
 import { boardNamed, openBoards } from '../shelf/lifecycle/open-boards.ts';
-import { reportFiles, writeReport } from '../shelf/status/report.ts';
+import { reportFiles, writeReport } from '../shelf/lifecycle/report.ts';
 import { print } from './print.ts';
 import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.ts';
 

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { nodes } from '../../../src/client/resources.ts';
 import { restartBoard, shutDownBoard, shutDownShelf } from '../../../src/shelf/lifecycle/board-power.ts';
-import { reportFiles } from '../../../src/shelf/status/report.ts';
+import { reportFiles } from '../../../src/shelf/lifecycle/report.ts';
 import { createFakeApiClient } from '../../fake/api-client.ts';
 import { ModelShelf } from './model-shelf.ts';
 

@@ -6,7 +6,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, pods } from '../../client/resources.ts';
 import { exec } from '../../host/exec.ts';
 import { ownVersion } from '../../host/own-version.ts';
-import type { BoardLink } from '../lifecycle/board-link.ts';
+import type { BoardLink } from './board-link.ts';
 
 const JOURNAL_LINES = 2_000;
 /** Join tokens, JWTs, passwords in URLs, and the values of flags. */
