@@ -1,4 +1,5 @@
 import type { KubeObject, Node, Pod } from '../../src/api/objects.ts';
+import { emptyShelf, type Shelf } from '../../src/shelf/status/shelf.ts';
 import { readyNode } from '../controller/fake-boards.ts';
 
 /** Objects of a small household, as the cluster's parts would have written them. */
@@ -119,4 +120,23 @@ function claim(name: string, storage: string, home: string): object[] {
       status: { phase: 'Bound' },
     },
   ];
+}
+
+/** The objects as `bramble status` would have read them. */
+export function shelfOf(objects: readonly KubeObject[]): Shelf {
+  const lists = {
+    nodes: 'Node',
+    pods: 'Pod',
+    services: 'Service',
+    ingresses: 'Ingress',
+    claims: 'PersistentVolumeClaim',
+    volumes: 'PersistentVolume',
+    deployments: 'Deployment',
+    statefulSets: 'StatefulSet',
+    daemonSets: 'DaemonSet',
+  };
+  const filled = Object.entries(lists).map(
+    ([name, kind]) => [name, objects.filter((one) => one.kind === kind)] as const,
+  );
+  return { ...emptyShelf(0), ...Object.fromEntries(filled) };
 }

@@ -9,7 +9,7 @@ import { createAuthority, issue } from '../../src/pki/pki.ts';
 
 /** Stands in for an OpenID Connect provider: it signs `subject` in without asking, and insists on PKCE. */
 export async function startStandInProvider(subject: string): Promise<OidcProvider & { close(): void }> {
-  const authority = await createAuthority('provider', Date.now());
+  const authority = await createAuthority('authority of the provider', Date.now());
   const life = { nowMs: Date.now(), lifetimeMs: 86_400_000 };
   const pair = await issue({
     authority,

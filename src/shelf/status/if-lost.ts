@@ -92,7 +92,7 @@ function controlNote(board: string, left: number, all: number): string {
   if (left > all / 2) return `The cluster keeps its majority, with ${left} of ${all} control boards.`;
   const next =
     all < 3 ? 'Three control boards would bear the loss of one.' : 'Bring the other control boards back first.';
-  return `Until ${board} is back, nothing can be changed and this page is away; apps on other boards run on. ${next}`;
+  return `Until ${board} is back, nothing can be changed and the page is away; apps on other boards run on. ${next}`;
 }
 
 function addressNotes(board: string, { addresses, boards }: ShelfStatus, hasMajority: boolean): readonly string[] {

@@ -1,4 +1,5 @@
 import type { Problem } from '../../../shelf/status/shelf-status.ts';
+import { useReading } from '../data/hooks.ts';
 import type { View } from '../data/view.ts';
 import { Apps } from './apps.tsx';
 import { BoardCard } from './board-card.tsx';
@@ -7,9 +8,11 @@ import { counted } from './words.ts';
 
 const PROBLEMS_SHOWN = 6;
 
-/** The first page: whether all is well, the boards, the apps. */
+/** The first page: whether all is well, the boards, the apps. On a phone the apps come first. */
 export function Overview({ view }: { view: View }) {
   const { boards, problems } = view.status;
+  const narrow = matchMedia('(max-width: 44rem)');
+  const isPhone = useReading(narrow, 'change', () => narrow.matches);
   const ready = boards.filter(({ isReady }) => isReady).length;
   const running = view.apps.reduce((sum, { pods }) => sum + pods.length, 0);
   const facts = [counted(view.apps.length, 'app'), counted(running, 'pod')];
@@ -23,6 +26,7 @@ export function Overview({ view }: { view: View }) {
         </p>
       </div>
       {problems.length > 0 && <Problems problems={problems} view={view} />}
+      {isPhone && <Apps view={view} />}
       {boards.length > 0 && (
         <Section title="Boards">
           <ul class="boards">
@@ -34,7 +38,7 @@ export function Overview({ view }: { view: View }) {
           </ul>
         </Section>
       )}
-      <Apps view={view} />
+      {!isPhone && <Apps view={view} />}
     </>
   );
 }

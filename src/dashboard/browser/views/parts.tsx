@@ -36,7 +36,7 @@ export function Section(props: { title: string; aside?: ComponentChildren; child
   );
 }
 
-/** A table that scrolls sideways on a phone. */
+/** A table. On a phone each row is a block of its own. */
 export function Table({ label, headings, rows }: { label: string; headings: string[]; rows: ComponentChildren[][] }) {
   return (
     <div class="card scrolls" tabIndex={0} role="group" aria-label={label}>
@@ -51,8 +51,8 @@ export function Table({ label, headings, rows }: { label: string; headings: stri
         <tbody>
           {rows.map((row) => (
             <tr>
-              {row.map((cell) => (
-                <td>{cell}</td>
+              {row.map((cell, column) => (
+                <td data-heading={headings[column]}>{cell}</td>
               ))}
             </tr>
           ))}
