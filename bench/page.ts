@@ -3,6 +3,7 @@
  * takes to load it, to follow changes, and at rest. Boards beyond the first five have no kubelet.
  */
 import { nodes, pods } from '../src/client/resources.ts';
+import { until } from '../test/controller/real-cluster.ts';
 import { launchChromium, visit } from '../test/dashboard/browser.ts';
 import { app, board } from '../test/dashboard/household.ts';
 import { startTestShelf } from '../test/dashboard/test-shelf.ts';
@@ -36,8 +37,8 @@ try {
     await act();
     console.log(`${what}: ${Math.round((1000 * ((await read()) - before)) / times)} ms`);
   };
-  const shows = async (count: number): Promise<unknown> =>
-    page.waitForFunction(`document.querySelector('.hero p')?.textContent.includes('${count} pods')`, null, { polling: 100 });
+  const facts = async (): Promise<string> => page.evaluate("document.querySelector('.hero p')?.textContent ?? ''");
+  const shows = async (count: number): Promise<void> => until(async () => (await facts()).includes(`${count} pods`));
   await measure('first view', 1, async () => page.goto(link).then(async () => shows(APPS * REPLICAS)));
   await measure('one change', CHANGES, async () => {
     for (let index = 0; index < CHANGES; index += 1) {

@@ -14,6 +14,7 @@ import { Overview } from './overview.tsx';
 import { Failure, Heading, Logo } from './parts.tsx';
 import { PhonePage } from './phone-page.tsx';
 
+const RELOAD_HINT_MS = 15_000;
 const NAMESPACE = 'bramble-namespace';
 
 /** The page of a visitor who is signed in. A tab that is hidden asks the cluster for nothing. */
@@ -93,6 +94,8 @@ function Away({ sinceMs, board, nowMs, hasState }: NonNullable<View['away']> & {
       {/* The age changes each second, which a screen reader must not read out each time. */}
       {hasState && <span aria-live="off">This is the state of {spanText(nowMs - sinceMs)} ago. </span>}
       Still trying…
+      {/* Each board has a certificate of its own, which a browser without the home's authority must be shown. */}
+      {board !== undefined && nowMs - sinceMs > RELOAD_HINT_MS && ' If other apps work, reload this page.'}
     </p>
   );
 }
