@@ -20,7 +20,7 @@ export function nodeMarks(before: Node, now: Node, atMs: number): readonly Mark[
 
 /** The mark for an Event, if it tells of a container's restart or an address that a board took. */
 export function eventMark(event: CoreEvent): Mark | undefined {
-  const { reason, count = 1, involvedObject: about = {}, source, lastTimestamp } = event;
+  const { reason, count = 1, involvedObject: about, source, lastTimestamp } = event;
   const atMs = Date.parse(lastTimestamp ?? '');
   const name = `${about.namespace}/${about.name}`;
   if (Number.isNaN(atMs)) return undefined;

@@ -54,12 +54,14 @@ export function podFates(shelf: Shelf, loss: Loss): (pod: Pod) => PodFate {
     const volumes = volumesOf(pod, shelf);
     if (volumes.some(isOnOneBoard))
       return { text: `its data is only on ${board}`, next: 'a claim of the class mirrored outlives its board' };
-    if (
-      volumes.some(
-        (volume) => isMirrored(volume) && !targets.some(({ node }) => isUsableOn(volume, node.metadata?.name ?? '')),
-      )
-    )
-      return { text: `its only fresh copy is on ${board}`, next: 'bramble claim list' };
+    const withData = targets.filter(({ node }) =>
+      volumes.filter(isMirrored).every((volume) => isUsableOn(volume, node.metadata?.name ?? '')),
+    );
+    if (withData.length === 0)
+      return {
+        text: 'no other running board has a fresh copy of its data',
+        next: 'see where the copies are: bramble claim list',
+      };
     if (!loss.hasMajority) return { text: 'nothing moves without a majority of control boards', next: '' };
     if (isFrozen)
       return { text: 'nothing moves while most boards are away', next: 'bring the other boards back first' };
@@ -69,7 +71,7 @@ export function podFates(shelf: Shelf, loss: Loss): (pod: Pod) => PodFate {
     const fenceSeconds = isSole(pod) && !isFencedByMirrors(pod, volumes) ? loss.fenceSeconds : 0;
     if (fenceSeconds === undefined)
       return { text: `it must never run twice, and ${board} has no watchdog that would end it`, next: '' };
-    const refusal = place(pod, volumes, targets);
+    const refusal = place(pod, volumes, withData);
     if (refusal !== undefined) return refusal;
     const seconds = NOTICE_SECONDS + Math.max(evictMs / 1000, fenceSeconds) + START_SECONDS;
     const keepsFiles = pod.spec?.volumes?.some(({ hostPath }) => hostPath !== undefined) === true;

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { type CopyState, MIRROR_PROVISIONER, withRecord } from '../../../src/api/mirror-record.ts';
 import type { KubeObject, Lease, Node } from '../../../src/api/objects.ts';
 import { SOLE_PODS_END_WITHIN } from '../../../src/api/sole-pod.ts';
 import { forecastText } from '../../../src/cli/status-text.ts';
@@ -47,6 +48,35 @@ void t.test("an app moves when its pod's toleration ends, and goes on with a rep
 void t.test('a StatefulSet waits until its board has fenced itself', (t) => {
   t.equal(fateOf({ kind: 'StatefulSet' }, FENCING), 'moves: it is back on another board in about 4 min');
   t.match(fateOf({ kind: 'StatefulSet' }), /^stops: it must never run twice/);
+  t.end();
+});
+
+void t.test('an app with a mirrored claim moves without fencing, and only to a fresh copy', (t) => {
+  const fate = (state: CopyState, other: Node = board('w2')): string => {
+    const copy = { disk: 'a', path: '/a' };
+    const copies = [
+      { ...copy, board: 'w1', state: 'fresh' },
+      { ...copy, board: 'w2', state },
+    ] as const;
+    const spec = { csi: { driver: MIRROR_PROVISIONER, volumeHandle: 'db' } };
+    const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'db' }, spec } as const;
+    const mirrored = withRecord(volume, { epoch: 1, content: 'clean', bytes: 1, wanted: 2, copies });
+    const db = app({
+      name: 'db',
+      kind: 'StatefulSet',
+      on: ['w1'],
+      size: '1Gi',
+      spec: { tolerations: [unreachableFor(8)] },
+    });
+    const objects = [board('w1'), other, board('w3'), mirrored, ...db.filter(({ kind }) => kind !== volume.kind)];
+    return forecast('w1', objects, FENCING).apps[0]?.text ?? '';
+  };
+  t.equal(fate('fresh'), 'it is back on another board in about 15 s');
+  t.equal(fate('stale'), 'no other running board has a fresh copy of its data');
+  t.equal(
+    fate('fresh', { ...board('w2'), spec: { taints: [{ key: 'a', effect: 'NoSchedule' }] } }),
+    'no other board may run it',
+  );
   t.end();
 });
 
