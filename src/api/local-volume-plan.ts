@@ -106,7 +106,9 @@ function wishes(claim: PersistentVolumeClaim, names: readonly string[]): Readonl
 export function withWishes(volume: PersistentVolume, claim: PersistentVolumeClaim): PersistentVolume {
   // A volume that was made ahead of its claim begins with what `bramble claim` chose, whatever the claim says.
   const isMadeForClaim = volume.metadata?.name === `pvc-${claim.metadata?.uid}`;
-  const names = isMadeForClaim ? [COPY_FROM, ...WISHES] : WISHES;
+  const onDisk = isMadeForClaim ? [COPY_FROM, ...WISHES] : WISHES;
+  // Folders on a file server have no copies.
+  const names = volume.spec?.local === undefined ? [] : onDisk;
   const wanted: Readonly<Record<string, string>> = { ...wishes(claim, names), [VOLUME_CLAIM]: rememberClaim(claim) };
   if ([VOLUME_CLAIM, ...names].every((name) => annotationOf(volume, name) === wanted[name])) return volume;
   const others = Object.entries(volume.metadata?.annotations ?? {}).filter(([name]) => !names.includes(name));

@@ -77,11 +77,11 @@ async function untilSettled(
   for (;;) {
     // A new board serves calls once it has its certificate.
     const has = await callBoard<boolean>(client, board, { name: 'has-folder', body: { volume: name } }).catch(
-      () => false,
+      () => undefined
     );
     const node = await client.get(nodes, '', board);
-    const why = has ? undefined : copyReportOf(node, name).noFolder;
-    if (has || (why !== undefined && why !== past)) return { node, why };
+    const why = has === false ? copyReportOf(node, name).noFolder : undefined;
+    if (has === true || (why !== undefined && why !== past)) return { node, why };
     if (!isConditionTrue(node, 'Ready')) throw new Error(`${board} has fallen silent: run the command again`);
     await sleep(LOOK_MS);
   }

@@ -1,6 +1,6 @@
 import { isConditionTrue } from '../../api/condition.ts';
 import { copyReportOf, copyTimeOf } from '../../api/copy-reports.ts';
-import { homeOf, whyNotCopied } from '../../api/local-volume-plan.ts';
+import { homeOf, isDiskLost, whyNotCopied } from '../../api/local-volume-plan.ts';
 import { controllerRefOf } from '../../api/object-facts.ts';
 import type { Pod } from '../../api/objects.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
@@ -63,9 +63,10 @@ export function planRemoval(facts: RemovalFacts): RemovalPlan {
       continue;
     }
     const copied = copyTimeOf(node, copiesOf(namespace, name));
-    const whenUp = isReplaced ? 'copy' : 'move';
-    const fate =
-      whyNotCopied(volume) !== undefined || (!isUp && copied === undefined) ? 'stay' : isUp ? whenUp : 'from-copy';
+    const whenThere = isReplaced ? 'copy' : 'move';
+    const whenLost = copied === undefined ? 'stay' : 'from-copy';
+    const ofFolder = isUp && !isDiskLost(volume, node) ? whenThere : whenLost;
+    const fate = whyNotCopied(volume) === undefined ? ofFolder : 'stay';
     claims.push({ namespace, name, fate });
     const words = {
       move: 'moves to another board',

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isConditionTrue } from '../../api/condition.ts';
 import { isControlBoard } from '../../api/control-boards.ts';
 import { errorText } from '../../api/error-text.ts';
+import { homeOf, isDiskLost } from '../../api/local-volume-plan.ts';
 import { NODE_DISK } from '../../api/local-volume.ts';
 import type { PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf } from '../../api/persistent-volume.ts';
@@ -9,7 +10,7 @@ import { removalOf } from '../../api/removed-boards.ts';
 import { ignoring } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { findObject } from '../../client/find-object.ts';
-import { configMaps, nodes, pods } from '../../client/resources.ts';
+import { configMaps, nodes, persistentVolumes, pods } from '../../client/resources.ts';
 import { systemClock } from '../../process/clock.ts';
 import { callBoard, callControlBoard } from '../call-board.ts';
 import { copyAndWait, copyClaim } from '../claims/claim-copies.ts';
@@ -46,8 +47,17 @@ export async function replaceBoard(client: ApiClient, board: string, options: Re
   const key = removalOf(board);
   const old = (await findObject(client, configMaps, key))?.data?.[REPLACES];
   const node = await findObject(client, nodes, { namespace: '', name: board });
-  if (old === undefined || old === node?.metadata?.uid) await takeOut(client, board, { ...options, isReplaced: true });
-  progress.say(`Switch the old ${board} off. Write a card with \`bramble flash ${board}\`, and plug the new board in.`);
+  const { items } = await client.list(persistentVolumes);
+  // A new card joins by itself under the old name, and taking that one out would be wrong.
+  const hasNewCard = items.some((volume) => homeOf(volume) === board && isDiskLost(volume, node));
+  const isNew = node !== undefined && (old === undefined ? hasNewCard && isConditionTrue(node, 'Ready') : old !== node.metadata?.uid);
+  if (isNew) {
+    progress.say(`A new ${board} has joined already: only its claims are left to fill from their copies.`);
+    await options.agree();
+  } else {
+    if (old === undefined || node !== undefined) await takeOut(client, board, { ...options, isReplaced: true });
+    progress.say(`Switch the old ${board} off. Write a card with \`bramble flash ${board}\`, and plug the new board in.`);
+  }
   await progress.stage(`wait for the new ${board}`, async () => {
     for (;;) {
       const fresh = await answered(async () => findObject(client, nodes, { namespace: '', name: board }), systemClock);
