@@ -132,7 +132,7 @@ function readyProblem(about: string, name: string, ready: NodeCondition | undefi
   const since = ready?.lastTransitionTime;
   const text =
     since === undefined ? 'it has not said anything yet' : `it is silent for ${ago(Date.parse(since), nowMs)}`;
-  return { about, text, next: `see that ${name} has power and network; gone for good: kubectl delete node ${name}` };
+  return { about, text, next: `see that ${name} has power and network; gone for good: bramble board remove ${name}` };
 }
 
 function storeProblems(boards: readonly BoardStatus[]): readonly Problem[] {
