@@ -151,12 +151,15 @@ export function roomiest(all: readonly Node[], volumes: readonly PersistentVolum
     const disk = parseVolumeDisk(annotationOf(node, NODE_DISK));
     const here = volumes.filter(({ metadata }) => metadata?.labels?.[VOLUME_NODE] === node.metadata?.name);
     const free = disk === undefined ? 0 : freeBytes(disk, here);
-    const isClosed =
-      node.spec?.unschedulable === true ||
-      (node.spec?.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule');
+    const isClosed = isClosedToPods(node);
     return free < bytes || free === 0 || !isConditionTrue(node, 'Ready') ? [] : [{ node, free, isClosed }];
   });
   return places.toSorted((a, b) => Number(a.isClosed) - Number(b.isClosed) || b.free - a.free)[0]?.node;
+}
+
+/** Whether the board is cordoned, or has a taint that keeps ordinary pods away. */
+export function isClosedToPods({ spec }: Node): boolean {
+  return spec?.unschedulable === true || (spec?.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule');
 }
 
 /** The one node that has the volume; undefined when several reach it. */

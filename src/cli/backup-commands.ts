@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { ApiClient } from '../client/api-client.ts';
 import { readCopySettings } from '../provisioner/copy-target.ts';
-import { checkBackups, copyStoreNow, saveRecoveryFile, withScratch } from '../shelf/lifecycle/backups.ts';
+import { checkBackups, copyAllNow, saveRecoveryFile, withScratch } from '../shelf/lifecycle/backups.ts';
 import { readRecoveryFile } from '../shelf/lifecycle/recovery-file.ts';
 import type { Progress } from '../shelf/progress.ts';
 import { print } from './print.ts';
@@ -17,8 +17,8 @@ export function registerBackupCommands(program: Command): void {
     .description('the recovery file and the copies of the store: make, fetch and check them');
   const add = (usage: string, description: string): Command =>
     withClusterFlags(backup.command(usage).description(description));
-  add('now', 'copy the store and the recovery file now, as control boards do each night').action(
-    async (flags: ClusterFlags) => mustSucceed(flags, copyStoreNow),
+  add('now', 'copy the store, the recovery file and all claims with a schedule now').action(
+    async (flags: ClusterFlags) => mustSucceed(flags, copyAllNow),
   );
   add('save <file>', 'fetch a new recovery file: keys, settings, the store and the way to the copies').action(
     async (file: string, flags: ClusterFlags) => {

@@ -56,7 +56,7 @@ export class CallServer {
   async #answer(request: IncomingMessage, caller: Caller): Promise<CallAnswer> {
     // Whoever may only get `nodes/proxy`, as Prometheus does, must not make calls.
     if (request.method !== 'POST') throw new Error('calls are made by POST');
-    const name = (request.url ?? '').slice(CALLS_PATH.length);
+    const name = (request.url ?? '').slice(CALLS_PATH.length).split('?')[0] ?? '';
     const body = await readTexts(request);
     const owner = `${caller.kind}/${caller.name}`;
     if (name === WAIT_CALL) return this.#wait(body['job'] ?? '', owner);

@@ -1,5 +1,5 @@
 import { isConditionTrue } from '../../api/condition.ts';
-import { homeOf, isDiskLost, roomiest } from '../../api/local-volume-plan.ts';
+import { homeOf, isClosedToPods, isDiskLost, roomiest } from '../../api/local-volume-plan.ts';
 import { FOLDER_FINALIZER } from '../../api/local-volume.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { requestedSize } from '../../api/persistent-volume.ts';
@@ -48,7 +48,7 @@ export async function freeClaim(client: ApiClient, name: string, options: FreeOp
   return `claim ${name} begins ${start}`;
 }
 
-/** The board that gets a claim's data: `to`, or the one with the most room. @throws Error when none can take it */
+/** The board that gets a claim's data: `to`, or the one with the most room. `except` is the board that has it now. @throws Error when none can take it */
 export async function chooseBoard(
   client: ApiClient,
   claim: PersistentVolumeClaim,
@@ -57,6 +57,11 @@ export async function chooseBoard(
   const boards = (await client.list(nodes)).items.filter(({ metadata }) => metadata?.name !== except);
   const candidates = to === undefined ? boards : boards.filter(({ metadata }) => metadata?.name === to);
   const node = roomiest(candidates, (await client.list(persistentVolumes)).items, parseUnits(requestedSize(claim)));
+  // Data that is alive does not move to where its pods could not follow, unless the owner says so.
+  if (node !== undefined && to === undefined && except !== undefined && isClosedToPods(node))
+    throw new Error(
+      `no board that takes pods has room for claim ${claim.metadata?.name}: choose one with bramble claim move --to`,
+    );
   if (node !== undefined) return node;
   const size = `${requestedSize(claim)} for claim ${claim.metadata?.name}`;
   if (to === undefined) throw new Error(`no board is up that has room of ${size}`);

@@ -77,7 +77,7 @@ async function untilSettled(
   for (;;) {
     // A new board serves calls once it has its certificate.
     const has = await callBoard<boolean>(client, board, { name: 'has-folder', body: { volume: name } }).catch(
-      () => undefined
+      () => undefined,
     );
     const node = await client.get(nodes, '', board);
     const why = has === false ? copyReportOf(node, name).noFolder : undefined;

@@ -7,17 +7,24 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { nodes } from '../../client/resources.ts';
 import { readCopySettings } from '../../provisioner/copy-target.ts';
 import { callBoard, callControlBoard } from '../call-board.ts';
+import { copyAndWait } from '../claims/claim-copies.ts';
 import { readClaimObjects, summarizeClaims } from '../claims/claim-list.ts';
 import type { Progress } from '../progress.ts';
 import { readRecoveryFile } from './recovery-file.ts';
 
-/** Has each control board copy the store now. @returns how many failed */
-export async function copyStoreNow(client: ApiClient, progress: Progress): Promise<number> {
-  const boards = await controlBoards(client);
-  return runAll(
-    boards.map((board) => [`store of ${board}`, async () => callBoard<string>(client, board, { name: 'copy-store' })]),
-    progress,
-  );
+/** Copies the store on each control board, and each claim that has a schedule. @returns how many failed */
+export async function copyAllNow(client: ApiClient, progress: Progress): Promise<number> {
+  const ofStore = (await controlBoards(client)).map((board): Task => [
+    `store of ${board}`,
+    async () => callBoard<string>(client, board, { name: 'copy-store' }),
+  ]);
+  const ofClaims = summarizeClaims(await readClaimObjects(client))
+    .filter(({ schedule }) => schedule !== null)
+    .map(({ namespace, name }): Task => [
+      `claim ${namespace}/${name}`,
+      async () => `copied as ${await copyAndWait(client, namespace, name)}`,
+    ]);
+  return runAll([...ofStore, ...ofClaims], progress);
 }
 
 /** Restores the last copy of the store and of each claim that has or wants copies, into a scratch place. @returns how many failed */

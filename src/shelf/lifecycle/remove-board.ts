@@ -32,6 +32,8 @@ interface RemoveOptions {
 
 /** Key of the removal's ConfigMap while `replace` waits: the uid of the old Node. */
 const REPLACES = 'replaces';
+/** Another key of it: there when the old board was a member of the store. */
+const WAS_MEMBER = 'was-member';
 const DRAIN_MS = 600_000;
 const LOOK_MS = 2_000;
 
@@ -50,13 +52,17 @@ export async function replaceBoard(client: ApiClient, board: string, options: Re
   const { items } = await client.list(persistentVolumes);
   // A new card joins by itself under the old name, and taking that one out would be wrong.
   const hasNewCard = items.some((volume) => homeOf(volume) === board && isDiskLost(volume, node));
-  const isNew = node !== undefined && (old === undefined ? hasNewCard && isConditionTrue(node, 'Ready') : old !== node.metadata?.uid);
+  const isNew =
+    node !== undefined &&
+    (old === undefined ? hasNewCard && isConditionTrue(node, 'Ready') : old !== node.metadata?.uid);
   if (isNew) {
     progress.say(`A new ${board} has joined already: only its claims are left to fill from their copies.`);
     await options.agree();
   } else {
     if (old === undefined || node !== undefined) await takeOut(client, board, { ...options, isReplaced: true });
-    progress.say(`Switch the old ${board} off. Write a card with \`bramble flash ${board}\`, and plug the new board in.`);
+    progress.say(
+      `Switch the old ${board} off. Write a card with \`bramble flash ${board}\`, and plug the new board in.`,
+    );
   }
   await progress.stage(`wait for the new ${board}`, async () => {
     for (;;) {
@@ -66,9 +72,11 @@ export async function replaceBoard(client: ApiClient, board: string, options: Re
       await sleep(LOOK_MS);
     }
   });
+  if ((await findObject(client, configMaps, key))?.data?.[WAS_MEMBER] !== undefined)
+    await progress.stage('wait until it votes in the store', async () => untilVoting(client, board));
   const lines = await progress.stage('fill its claims', async (note) => refillClaims(client, board, note));
   await client
-    .patch(configMaps, key, { type: 'merge', body: { data: { [REPLACES]: null } } })
+    .patch(configMaps, key, { type: 'merge', body: { data: { [REPLACES]: null, [WAS_MEMBER]: null } } })
     .catch(ignoring('NotFound'));
   return [...lines, `${board} is replaced.`].join('\n');
 }
@@ -129,8 +137,13 @@ async function takeOut(
     await progress.stage('leave the store', async () =>
       callControlBoard(client, { name: 'remove-member', body: { board } }, board),
     );
+  const wasMember = plan.isMember || (node !== undefined && isControlBoard(node));
   await progress.stage('refuse its certificates', async () =>
-    refuseCertificates(client, board, isReplaced ? { [REPLACES]: node?.metadata?.uid ?? '' } : {}),
+    refuseCertificates(
+      client,
+      board,
+      isReplaced ? { [REPLACES]: node?.metadata?.uid ?? '', ...(wasMember ? { [WAS_MEMBER]: 'true' } : {}) } : {},
+    ),
   );
   // Its server would go on working through the other members. Should this fail, it stands back at its next start.
   if (plan.isUp && node !== undefined && isControlBoard(node))
@@ -139,6 +152,17 @@ async function takeOut(
   for (const { namespace, name } of plan.copiesKept)
     progress.say(await copyClaim(client, name, { namespace }).catch(errorText));
   return true;
+}
+
+/** The next control board may be replaced only when this one counts for the majority. @throws Error after ten minutes */
+async function untilVoting(client: ApiClient, board: string): Promise<void> {
+  for (const endMs = performance.now() + DRAIN_MS; performance.now() < endMs; await sleep(LOOK_MS)) {
+    const members = await callControlBoard<readonly StoreMemberState[]>(client, { name: 'members' }).catch(() => []);
+    const node = await findObject(client, nodes, { namespace: '', name: board }).catch(() => undefined);
+    const isVoting = members.some(({ name, isLearner, isAlive }) => name === board && !isLearner && isAlive);
+    if (isVoting && node !== undefined && isControlBoard(node)) return;
+  }
+  throw new Error(`the new ${board} is no voting member of the store: was it flashed as a control board?`);
 }
 
 /** Refuses before the first change what would stop the command half way. */
