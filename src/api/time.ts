@@ -22,6 +22,8 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
   ['m', 60_000],
   ['h', 3_600_000],
 ]);
+/** Go counts nanoseconds in 63 bits. */
+const DURATION_MS_MAX = 2 ** 63 / 1e6;
 const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/g;
 const DURATION = /^[-+]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+)$/;
 
@@ -30,5 +32,6 @@ export function parseDurationMs(text: string): number | null {
   if (!DURATION.test(text)) return null;
   let ms = 0;
   for (const [, number = '', unit = ''] of text.matchAll(PART)) ms += Number(number) * (UNIT_MS.get(unit) ?? 0);
+  if (ms > DURATION_MS_MAX) return null;
   return text.startsWith('-') ? -ms : ms;
 }

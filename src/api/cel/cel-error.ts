@@ -1,4 +1,4 @@
-import { charactersOf, codePoints } from './text.ts';
+import { codePoints } from './text.ts';
 
 /** What is wrong at one place of an expression. */
 export interface Issue {
@@ -21,11 +21,15 @@ export class BudgetExceeded extends Error {
 }
 
 const SNIPPET_LENGTH_MAX = 16_384;
+/** cel-go's limit. */
+const SHOWN_MAX = 100;
 
 /** All issues, each with its line and a mark below it (cel-go common/error.go). */
 export function compileError(source: string, issues: readonly Issue[]): CompileError {
   const sorted = issues.toSorted((a, b) => a.at - b.at);
-  return new CompileError(sorted.map((issue) => display(source, issue)).join('\n'));
+  const lines = sorted.slice(0, SHOWN_MAX).map((issue) => display(source, issue));
+  if (sorted.length > SHOWN_MAX) lines.push(`${sorted.length - SHOWN_MAX} more errors were truncated`);
+  return new CompileError(lines.join('\n'));
 }
 
 function display(source: string, { at, message }: Issue): string {
@@ -37,11 +41,10 @@ function display(source: string, { at, message }: Issue): string {
   const end = source.indexOf('\n', start);
   const snippet = source.slice(start, end < 0 ? undefined : end).replaceAll('\t', ' ');
   if (snippet.length > SNIPPET_LENGTH_MAX) return head;
-  const characters = charactersOf(snippet);
-  const dots = characters.slice(0, column).map((character) => (isWide(character) ? '．' : '.'));
-  return `${head}\n | ${snippet}\n | ${dots.join('')}${isWide(characters[column] ?? ' ') ? '＾' : '^'}`;
+  const dots = source.slice(start, at).replaceAll(/\p{ASCII}+|./gsu, (run) => (isWide(run) ? '．' : '.'.repeat(run.length)));
+  return `${head}\n | ${snippet}\n | ${dots}${isWide(source[at] ?? ' ') ? '＾' : '^'}`;
 }
 
 function isWide(character: string): boolean {
-  return character > '\u007f';
+  return character.charCodeAt(0) > 0x7f;
 }

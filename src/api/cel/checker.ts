@@ -77,6 +77,7 @@ class Checker {
     if (this.#isFormatting) this.#mixed.add(expr);
     const type = this.#typeOf(expr, scope);
     this.#isFormatting = wasFormatting;
+    this.#found.resolve(type); // charges its size, before anything else walks it
     expr.checked = type;
     this.#nodes.push(expr);
     return type;

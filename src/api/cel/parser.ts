@@ -8,6 +8,8 @@ import { Uint, type Value } from './value.ts';
 /** cel-go's own limits. */
 const LENGTH_MAX = 100_000;
 const DEPTH_MAX = 250;
+/** Objects and lists on a way down the tree: chains in brackets in chains could each keep to DEPTH_MAX, and end the stack. */
+const HEIGHT_MAX = 1000;
 
 const INT_MAX = 2n ** 63n - 1n;
 const UINT_MAX = 2n ** 64n - 1n;
@@ -43,6 +45,11 @@ export function parse(source: string): Expr {
   return expr;
 }
 
+function isHigher(node: unknown, height: number): boolean {
+  if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) return false;
+  return height === 0 || Object.values(node).some((inner) => isHigher(inner, height - 1));
+}
+
 /** Ends the parse: the first syntax error is the one that helps. */
 class SyntaxStop extends Error {}
 
@@ -62,6 +69,7 @@ class Parser {
       const expr = this.#expression();
       const rest = this.#peek();
       if (rest.type !== 'end') this.#fail(rest, `mismatched input '${shown(rest)}' expecting <EOF>`);
+      if (isHigher(expr, HEIGHT_MAX)) this.#checkDepth(Infinity);
       return expr;
     } catch (error) {
       if (error instanceof SyntaxStop) return null;
@@ -104,11 +112,13 @@ class Parser {
     throw new SyntaxStop();
   }
 
+  #checkDepth(depth: number): void {
+    if (depth > DEPTH_MAX) this.#stop(this.#peek(), `expression recursion limit exceeded: ${DEPTH_MAX}`);
+  }
+
   #expression(): Expr {
     this.#depth += 1;
-    if (this.#depth > DEPTH_MAX) {
-      this.#stop(this.#peek(), `expression recursion limit exceeded: ${DEPTH_MAX}`);
-    }
+    this.#checkDepth(this.#depth);
     const condition = this.#logical('||');
     let result = condition;
     if (this.#is('?')) {
@@ -142,11 +152,13 @@ class Parser {
     const symbols = LEVELS[level];
     if (symbols === undefined) return this.#unary();
     let left = this.#binary(level + 1);
+    let links = 0;
     for (
       let found = symbols.find((one) => this.#is(one));
       found !== undefined;
       found = symbols.find((one) => this.#is(one))
     ) {
+      this.#checkDepth((links += 1));
       const { at } = this.#take();
       left = operator(found === 'in' ? '@in' : `_${found}_`, at, [left, this.#binary(level + 1)]);
     }
@@ -176,7 +188,8 @@ class Parser {
 
   #member(): Expr {
     let expr = this.#primary();
-    for (;;) {
+    for (let links = 0; ; links += 1) {
+      this.#checkDepth(links);
       if (this.#is('.')) {
         const { at } = this.#take();
         const isOptional = this.#skip('?');

@@ -1,8 +1,15 @@
+import { compileError } from './cel-error.ts';
 import { DYN, ERROR, isDynOrError, isSameType, type Type } from './type.ts';
 
-/** What type parameters have been found to be; the rules are those of cel-go's checker/types.go. */
+/** Parts of types that checking one expression may look at: `.map(x, {x: x})` doubles a type each time. */
+const STEPS_MAX = 500_000;
+
+/** The types that type parameters have been found to be; the rules are those of cel-go's checker/types.go. */
 export class Substitutions {
-  #found = new Map<string, Type>();
+  readonly #found = new Map<string, Type>();
+  /** The earlier values of the parameters that the present attempt has set. */
+  #undo: (readonly [string, Type | undefined])[] = [];
+  #steps = 0;
 
   /** Whether a value of one type may stand for the other; remembers what that says of type parameters. */
   isAssignable(a: Type, b: Type): boolean {
@@ -15,6 +22,7 @@ export class Substitutions {
 
   /** The type with what is known of its parameters filled in. @param isFinal unknown ones become dyn */
   resolve(type: Type, isFinal = false): Type {
+    this.#step();
     const found = type.kind === 'param' ? this.#found.get(type.name) : undefined;
     if (found !== undefined) return this.resolve(found, isFinal);
     if (type.kind === 'param') return isFinal ? DYN : type;
@@ -23,10 +31,23 @@ export class Substitutions {
   }
 
   #attempt(test: () => boolean): boolean {
-    const before = new Map(this.#found);
+    this.#undo = [];
     if (test()) return true;
-    this.#found = before;
+    for (const [name, before] of this.#undo.toReversed())
+      if (before === undefined) this.#found.delete(name);
+      else this.#found.set(name, before);
     return false;
+  }
+
+  #set(name: string, type: Type): void {
+    this.#undo.push([name, this.#found.get(name)]);
+    this.#found.set(name, type);
+  }
+
+  /** @throws CompileError */
+  #step(): void {
+    this.#steps += 1;
+    if (this.#steps > STEPS_MAX) throw compileError('', [{ at: 0, message: 'expression is too complex to check' }]);
   }
 
   #assignable(a: Type, b: Type): boolean {
@@ -53,17 +74,18 @@ export class Substitutions {
     const found = this.#found.get(param.name);
     if (found === undefined) {
       if (this.#contains(type, param)) return false;
-      this.#found.set(param.name, type);
+      this.#set(param.name, type);
       return true;
     }
     if (isSameType(type, found)) return true;
     if (!this.#assignable(type, found)) return false;
     const general = mostGeneral(type, found);
-    if (!this.#contains(general, param)) this.#found.set(param.name, general);
+    if (!this.#contains(general, param)) this.#set(param.name, general);
     return true;
   }
 
   #contains(type: Type, param: Type): boolean {
+    this.#step();
     if (isSameType(type, param)) return true;
     const found = type.kind === 'param' ? this.#found.get(type.name) : undefined;
     if (found !== undefined) return this.#contains(found, param);

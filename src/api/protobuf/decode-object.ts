@@ -95,9 +95,10 @@ export class ObjectDecoder {
       return;
     }
     const value = this.#value(shape, wireType, reader, depth);
-    if (!(keepsZero ? value !== null : !isZero(value))) return;
-    this.#count();
-    target[name] = value;
+    const isKept = keepsZero ? value !== null : !isZero(value);
+    // Go sends many plain zeroes, which cost little; a message costs its time even if it is dropped.
+    if (isKept || typeof value === 'object') this.#count();
+    if (isKept) target[name] = value;
   }
 
   #entry(map: Fields, shape: FieldShape, reader: ProtobufReader, depth: number): void {

@@ -4,6 +4,7 @@
  */
 
 const HEADER_BYTES = 12;
+const NAME_BYTES_MAX = 255;
 const TRUNCATED = 0x0200;
 const RESPONSE = 0x8000;
 const TYPE_SOA = 6;
@@ -72,6 +73,7 @@ function nameEnd(message: Buffer, offset: number): number {
     if (length >= 0xc0) return at + 2;
     if (length > 63) throw new RangeError('a label of more than 63 bytes');
     at += length + 1;
+    if (at - offset >= NAME_BYTES_MAX) throw new RangeError('a name of more than 255 bytes');
   }
 }
 
