@@ -59,6 +59,17 @@ export function beyondLimits(text: string, limits = OBJECT_LIMITS): string | nul
   return tooManyValues(values, items, limits);
 }
 
+/** The keys in a JSON text, those that are there twice too. */
+export function keyCount(text: string): number {
+  let count = 0;
+  for (let at = 0; at < text.length; at += 1) {
+    const code = text.charCodeAt(at);
+    if (code === 0x22) at = endOfString(text, at);
+    else if (code === 0x3a) count += 1;
+  }
+  return count;
+}
+
 /** Index of the quote that closes the string beginning at `at`; the text's end when there is none. */
 export function endOfString(text: string, at: number): number {
   for (let quote = text.indexOf('"', at + 1); quote >= 0; quote = text.indexOf('"', quote + 1)) {

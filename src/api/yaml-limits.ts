@@ -9,8 +9,8 @@ export interface YamlEvent {
   readonly length: number;
 }
 
-/** Nodes of a text with its aliases written out; keys count. */
-export const YAML_NODES_MAX = 300_000;
+/** Nodes of a text with its aliases written out; keys count. Larger objects come as JSON, which costs a tenth. */
+export const YAML_NODES_MAX = 100_000;
 /** Characters that aliases may add: as many as a request may have. */
 const ALIASED_LENGTH_MAX = 3 * 1024 * 1024;
 /** Go's YAML lets aliases be 99 % of a document, and does not ask small ones (decode.go). */

@@ -82,6 +82,6 @@ void t.test('parseYaml() counts what aliases add in length and depth, as values,
 });
 
 void t.test('parseYaml() stops reading at its limit of nodes', (t) => {
-  t.throws(() => parseYaml(`[${'{},'.repeat(1_000_000)}`), { message: 'the document holds more than 300000 nodes' });
+  t.throws(() => parseYaml(`[${'{},'.repeat(1_000_000)}`), { message: 'the document holds more than 100000 nodes' });
   t.end();
 });

@@ -8,7 +8,7 @@ import { isFields, refuseUnsafeKeys } from '../../api/patch/safe-keys.ts';
 import { TypeMismatch } from '../../api/schema/conform.ts';
 import { badRequest, StatusError } from '../../api/status.ts';
 import { parseYamlLenient } from '../../api/yaml.ts';
-import { beyondLimits } from '../../api/json-limits.ts';
+import { beyondLimits, keyCount } from '../../api/json-limits.ts';
 import { managedOf, setEntries, writeScope } from '../registry/field-owners.ts';
 import type { Change } from '../registry/update-object.ts';
 import { expectedBody, fieldValidation, objectRequest, type Endpoint, type Expected } from './endpoint.ts';
@@ -57,11 +57,12 @@ export function refuseForce(query: URLSearchParams): void {
 
 /** @throws StatusError BadRequest */
 function readConfig(text: string, { validation }: Expected, warn: (text: string) => void): UnknownObject {
-  const isJson = text.startsWith('{"');
+  const isJson = /^\s*\{\s*"/.test(text);
   if (isJson) checkLimits(text);
+  const json = isJson ? asJson(text) : undefined;
   let read: ReturnType<typeof parseYamlLenient>;
   try {
-    read = (isJson ? asCompactJson(text) : undefined) ?? parseYamlLenient(text);
+    read = json ?? parseYamlLenient(text);
   } catch (error) {
     throw badRequest(`error decoding YAML: error converting YAML to JSON: yaml: ${errorText(error)}`);
   }
@@ -71,7 +72,7 @@ function readConfig(text: string, { validation }: Expected, warn: (text: string)
     throw badRequest(
       `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${Array.isArray(config) ? 'array' : typeof config} into Go value of type map[string]interface {}`,
     );
-  if (!isJson || text.includes('&')) checkLimits(JSON.stringify(config));
+  if (json === undefined) checkLimits(JSON.stringify(config));
   refuseUnsafeKeys(config);
   if (duplicates.length > 0 && validation !== 'Ignore') {
     const problem = `error converting YAML to JSON: yaml: unmarshal errors:\n${duplicates.map((one) => `  ${one}`).join('\n')}`;
@@ -86,11 +87,11 @@ function checkLimits(json: string): void {
   if (beyond !== null) throw badRequest(`error decoding YAML: ${beyond}`);
 }
 
-/** Programs send JSON, which is read ten times faster than YAML. A text that comes out again as it went in has no key twice. */
-function asCompactJson(text: string): ReturnType<typeof parseYamlLenient> | undefined {
+/** Programs send JSON, which is read ten times faster than YAML. If it comes out again with all its keys, it has none twice. */
+function asJson(text: string): ReturnType<typeof parseYamlLenient> | undefined {
   try {
     const value: unknown = parseJson(text);
-    return JSON.stringify(value) === text.trimEnd() ? { value, duplicates: [] } : undefined;
+    return keyCount(JSON.stringify(value)) === keyCount(text) ? { value, duplicates: [] } : undefined;
   } catch {
     return undefined; // YAML's reader takes it, or says what is wrong
   }

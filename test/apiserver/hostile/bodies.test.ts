@@ -10,6 +10,7 @@ const YAML = { 'content-type': 'application/yaml' };
 const MERGE = { 'content-type': 'application/merge-patch+json' };
 const STRATEGIC = { 'content-type': 'application/strategic-merge-patch+json' };
 const JSON_PATCH = { 'content-type': 'application/json-patch+json' };
+const APPLY = { 'content-type': 'application/apply-patch+yaml' };
 const DEPTH = 100_000;
 const MIB = 1024 * 1024;
 
@@ -56,6 +57,11 @@ const YAML_BOMB = letters
         .join(',')}]`,
   )
   .join('\n');
+const LONG_ALIASES = `a: &a ${'x'.repeat(100_000)}\nb: [${'*a,'.repeat(500)}]`;
+const NESTING = [
+  { op: 'add', path: '/x', value: JSON.parse(`${'{"a":'.repeat(200)}1${'}'.repeat(200)}`) as unknown },
+  { op: 'copy', from: '/x', path: `/x${'/a'.repeat(200)}` },
+];
 const DOUBLING = Array.from({ length: 40 }, (_, i) => ({ op: 'copy', from: '/data', path: `/data/c${i}` }));
 const deployment = (replicas: string): string =>
   `{"metadata":{"name":"n"},"spec":{"replicas":${replicas},"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"a","image":"b"}]}}}}`;
@@ -106,6 +112,13 @@ const CASES: readonly Case[] = [
     options: { body: YAML_BOMB, headers: YAML },
   },
   { ...post('YAML 100,000 deep', undefined, 400), options: { body: '['.repeat(DEPTH), headers: YAML } },
+  { ...post('aliases of a long text', undefined, 400, 'excessive aliasing'), options: { body: LONG_ALIASES, headers: YAML } },
+  { ...patch('the same in an apply', LONG_ALIASES, APPLY, 400), path: `${CONFIG_MAPS}/there?fieldManager=a` },
+  { ...patch('the same as options of a deletion', LONG_ALIASES, YAML, 400), method: 'DELETE' },
+  post('a field 2,000 deep', `{"x":${'['.repeat(2000)}${']'.repeat(2000)}}`, 400, 'exceeded max depth'),
+  post('a million values', `{"x":[${'0,'.repeat(1_000_000)}0]}`, 400, 'more than 250000 values'),
+  post('40,000 objects in a list', `{"x":[${'{},'.repeat(40_000)}{}]}`, 400, 'more than 30000 objects'),
+  patch('a JSON patch that nests its own copies', JSON.stringify(NESTING), JSON_PATCH, 422),
   post('a raw NUL in a string', '{"metadata":{"name":"x"},"data":{"a":"\0"}}', 400),
   post('a NUL in a name', { metadata: { name: 'a\0b' } }, 422),
   post('a prototype as a label', '{"metadata":{"name":"x","labels":{"__proto__":"x"}}}', 422),
