@@ -40,13 +40,16 @@ export async function etcdDatabase(state: StateMachine): Promise<BoltFile> {
   const buckets = new Map<string, () => Iterable<BoltEntry>>([
     ['key', () => keyEntries(writes)],
     ['lease', () => leases.map((lease) => ({ key: leaseKey(lease.id), value: etcdLease.encode(lease) }))],
-    ['meta', () => compactionEntries(compactRevision)],
+    ['meta', () => [...compactionEntries(compactRevision), STORAGE_VERSION]],
     ['auth', () => authEntries(auth)],
     ['authUsers', () => auth.users.map((one) => ({ key: Buffer.from(one.name), value: user.encode(one) }))],
     ['authRoles', () => auth.roles.map((one) => ({ key: Buffer.from(one.name), value: role.encode(one) }))],
   ]);
   return boltFile(BUCKETS.map((name): BoltBucket => ({ name, entries: buckets.get(name) ?? (() => []) })));
 }
+
+/** The form of the buckets, as `etcdutl snapshot status` shows it. */
+const STORAGE_VERSION: BoltEntry = { key: Buffer.from('storageVersion'), value: Buffer.from('3.6.0') };
 
 /** All that etcd keeps, in order (server/storage/schema/bucket.go). */
 const BUCKETS = [

@@ -12,6 +12,7 @@ import type {
 } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { createHttpServer } from '../http.ts';
 import { GrpcError } from './grpc-error.ts';
 import { commonNameOf, GrpcServerCall } from './grpc-server-call.ts';
 import type { ServedMethod } from './grpc-service.ts';
@@ -77,7 +78,7 @@ export class GrpcServer {
     this.#server.on('session', (session) => this.#onSession(session));
     const isAllowed = (socket: TLSSocket): boolean => allowClient?.(commonNameOf(socket) ?? '') ?? true;
     if (tls !== undefined) this.#sortSecure(isAllowed, other);
-    else if (other !== undefined) this.#sortPlain(other);
+    else if (other !== undefined || options.onHttp !== undefined) this.#sortPlain(options);
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
@@ -136,18 +137,19 @@ export class GrpcServer {
     });
   }
 
-  /** As above, for the tests' connections without TLS. */
-  #sortPlain(other: OtherProtocol): void {
-    this.#sortConnections('connection', (socket, toHttp) => {
+  /** Without TLS the first bytes tell the protocol. */
+  #sortPlain({ other, onHttp }: GrpcServerOptions): void {
+    const http1 = onHttp === undefined ? undefined : createHttpServer(onHttp);
+    this.#sortConnections('connection', (socket, toHttp2) => {
       socket.once('error', () => socket.destroy());
       socket.once('readable', () => {
         const first = (socket.read() as Buffer | null) ?? Buffer.alloc(0);
-        const { length } = other.preface;
-        const isOther = first.subarray(0, length).equals(other.preface);
-        const rest = isOther ? first.subarray(length) : first;
+        const isOther = other !== undefined && first.subarray(0, other.preface.length).equals(other.preface);
+        const rest = isOther ? first.subarray(other.preface.length) : first;
         if (rest.length > 0) socket.unshift(rest);
         if (isOther) other.onSocket(socket);
-        else toHttp();
+        else if (http1 === undefined || HTTP2_PREFACE.startsWith(first.toString('latin1', 0, HTTP2_PREFACE.length))) toHttp2();
+        else http1.emit('connection', socket);
       });
     });
   }
@@ -186,6 +188,7 @@ type StreamListener = (
   rawHeaders: string[],
 ) => void;
 
+const HTTP2_PREFACE = 'PRI * HTTP/2.0';
 /** Received and unread bytes per connection, and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 << 20;
 const STREAM_WINDOW_BYTES = 1 << 20;
