@@ -109,7 +109,7 @@ function partsOf(options: ApiServerOptions, made: Made): Runnable[] {
     { run: (signal) => runTypeChecks({ registry, clock, log }, signal) },
     { run: (signal) => runLocalServices({ registry, clock, log }, signal) },
     { run: (signal) => runCompactor(client, clock, log, signal) },
-    { run: (signal) => runMasterLeases({ storage, registry, address, port, clock, log }, signal) },
+    { run: (signal) => runMasterLeases({ storage, client, registry, address, port, clock, log }, signal) },
     { run: (signal) => runServiceRepair({ registry, allocators, clock, log }, signal) },
     ...encryptionParts(encryption, { client, address, clock, log }),
     ...(etcdMembers === undefined

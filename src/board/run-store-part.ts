@@ -31,6 +31,7 @@ export async function runStorePart(board: Board, signal: AbortSignal): Promise<v
     clientTls: { caFile, certFile: server.cert, keyFile: server.key },
     peerTls: { caFile, certFile: peer.cert, keyFile: peer.key },
     ...STORE_ACCESS,
+    defersRenewals: true,
     softQuotaBytes: storeQuotaBytes(await boardMemoryBytes()),
     log,
   };

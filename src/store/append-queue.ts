@@ -41,6 +41,8 @@ export class AppendQueue {
   readonly #environment: Environment;
   readonly #listener: AppendListener;
   #queue: Message[] = [];
+  /** Batches written to the log. */
+  flushes = 0;
   #hardState: HardState;
   /** Rejects when the disk fails. */
   readonly failed: Promise<never>;
@@ -123,6 +125,7 @@ export class AppendQueue {
     const pieces = cutByBytes(entries, entrySize, this.#flushBytesMax);
     for (const piece of pieces.length > 0 ? pieces : [[]]) {
       await this.#log.append({ hardState: this.#hardState, entries: piece, resetIndex });
+      this.flushes += 1;
       resetIndex = 0;
     }
     return true;

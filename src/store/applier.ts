@@ -25,18 +25,52 @@ export interface ApplyListener {
 export class Applier {
   readonly #state: StateMachine;
   readonly #listener: ApplyListener;
+  /** The last entry in the state. */
   index: number;
+  /** The last entry that Raft has had applied; less than `index` while renewals are applied ahead of their commit. */
+  committedIndex: number;
   confState: ConfState;
+  /** The term of the entries beyond `committedIndex`. */
+  #earlyTerm = 0;
 
   constructor(state: StateMachine, index: number, confState: ConfState, listener: ApplyListener) {
     this.#state = state;
     this.#listener = listener;
     this.index = index;
+    this.committedIndex = index;
     this.confState = confState;
   }
 
-  /** Applies entries; those that are in the state already are passed over. */
+  /** Whether the state holds entries that may yet be lost: it must not be written anywhere then. */
+  get isAhead(): boolean {
+    return this.index > this.committedIndex;
+  }
+
+  /** How far the state is known to be that of this term's leader. */
+  indexIn(term: number): number {
+    return term === this.#earlyTerm ? this.index : this.committedIndex;
+  }
+
+  /** The state was replaced by a snapshot. */
+  restored(index: number, confState: ConfState): void {
+    this.index = index;
+    this.committedIndex = index;
+    this.confState = confState;
+  }
+
+  /** Applies committed entries; those that are in the state already are passed over. */
   apply(entries: readonly Entry[]): void {
+    this.committedIndex = Math.max(this.committedIndex, entries.at(-1)?.index ?? 0);
+    this.#applyNew(entries);
+  }
+
+  /** Applies renewals that are not committed yet. */
+  applyEarly(entries: readonly Entry[]): void {
+    this.#earlyTerm = entries[0]?.term ?? this.#earlyTerm;
+    this.#applyNew(entries);
+  }
+
+  #applyNew(entries: readonly Entry[]): void {
     for (const entry of entries) {
       if (entry.index <= this.index) continue;
       this.index = entry.index;

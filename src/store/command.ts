@@ -31,6 +31,8 @@ export interface Command {
   readonly auth: AuthChange | undefined;
   /** Who asked for it; absent while rights are switched off. Beside the one member that is set. */
   readonly caller: Caller | undefined;
+  /** The transaction renews a Kubernetes Lease, and may be flushed later. Older releases pass over it, and flush. */
+  readonly isRenewal: boolean;
 }
 
 /** The change alone, before it is proposed. */
@@ -56,4 +58,5 @@ export const command = message<Command>('Command', {
   attributes: field(10, memberAttributes),
   auth: field(11, authChange),
   caller: field(12, caller),
+  isRenewal: field(13, 'bool'),
 });

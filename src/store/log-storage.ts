@@ -16,14 +16,14 @@ const QUIET_SHARE = 1 / 8;
 export class LogStorage implements Storage {
   readonly #memory = new MemoryStorage();
   readonly #bytesOfEntries = new EntryBytes();
-  readonly #makeSnapshot: () => Snapshot;
+  readonly #makeSnapshot: () => Snapshot | undefined;
   readonly #sizes: MemberSizes;
   #bytes = 0;
   #appendedBytes = 0;
   #looked = { atMs: 0, appendedBytes: 0 };
 
-  /** @param makeSnapshot captures the present state, for a member that lags */
-  constructor(makeSnapshot: () => Snapshot, sizes = BOARD_SIZES) {
+  /** @param makeSnapshot captures the present state, for a member that lags; undefined: not now */
+  constructor(makeSnapshot: () => Snapshot | undefined, sizes = BOARD_SIZES) {
     this.#makeSnapshot = makeSnapshot;
     this.#sizes = sizes;
   }
@@ -67,7 +67,7 @@ export class LogStorage implements Storage {
     return this.#memory.entries(lo, hi, maxBytes);
   }
 
-  snapshot(): Snapshot {
+  snapshot(): Snapshot | undefined {
     return this.#makeSnapshot();
   }
 

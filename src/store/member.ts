@@ -19,6 +19,7 @@ import { LeaseKeeper } from './lease-keeper.ts';
 import type { CheckpointMeta } from './log/checkpoint-file.ts';
 import type { SegmentedLog } from './log/segmented-log.ts';
 import { LogStorage } from './log-storage.ts';
+import { randomId } from './member-info.ts';
 import { encodeMemberChange } from './membership-change.ts';
 import type { MemberSizes } from './member-sizes.ts';
 import { MembershipKeeper } from './membership-keeper.ts';
@@ -33,6 +34,9 @@ import { Proposer } from './proposer.ts';
 import { RaftLoop } from './raft-loop.ts';
 import type { RaftOwner } from './raft-loop.ts';
 import { ReadBarrier } from './read-barrier.ts';
+import { isRenewal, recoveryCommands } from './renewals/renewal.ts';
+import type { RenewalsOwner } from './renewals/renewals.ts';
+import type { Measures } from './server/http-endpoints.ts';
 import { SnapshotStates } from './snapshot-states.ts';
 import type { Applied, StateMachine } from './state-machine.ts';
 
@@ -47,6 +51,8 @@ export interface MemberOptions {
   readonly quotaBytes: number;
   /** See StoreOptions. */
   readonly softQuotaBytes?: number;
+  /** See StoreOptions. */
+  readonly defersRenewals?: boolean;
   /** Largest change. */
   readonly requestBytesMax: number;
   readonly log: Log;
@@ -57,6 +63,9 @@ export interface MemberOptions {
  * until this one has told it what is committed, if only by answering its request for a vote. (etcd: 1 s.)
  */
 const REMOVED_MS = 2000;
+
+/** Why a member ends that outlived a power cut of most others. */
+export const MISLED = 'the other members have lost renewals that this one has applied: it starts again from its log';
 
 /** One member of the store: the Raft core, its log, the state, and the links to the others. */
 export class Member implements Backend, RaftOwner, PeerHandler {
@@ -118,7 +127,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     this.#storage.restore(hardState, meta, opened.entries);
     const raftLog = options.log.part('raft');
     const raft = { id: identity.memberId, storage: this.#storage, applied: meta.index, environment, log: raftLog };
-    this.#loop = new RaftLoop(raft, this);
+    this.#loop = new RaftLoop({ ...raft, renewals: this.#makeRenewalsOwner() }, this);
     this.#proposer = this.#makeProposer();
     this.#membership = this.#makeMembership();
     this.#applier = this.#makeApplier(meta);
@@ -130,10 +139,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
         takeSnapshotState: (snapshot) => this.#states.accepted(snapshot),
       },
     );
-    this.#barrier = new ReadBarrier((context) => {
-      this.#loop.raw.readIndex(context);
-      this.#loop.schedule();
-    }, environment.randomBytes(8));
+    this.#barrier = new ReadBarrier((context) => this.#loop.readIndex(context), environment.randomBytes(8));
     this.#leases = new LeaseKeeper(this.state.leases, (id) =>
       this.#proposer.proposeAsLeader({ leaseRevoke: { id }, caller: MEMBER }),
     );
@@ -180,7 +186,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
       leader: this.#leader,
       term: this.#loop.term,
       index: this.#loop.commit,
-      appliedIndex: this.#applier.index,
+      appliedIndex: this.#applier.committedIndex,
       isLearner: this.#applier.confState.learners.includes(memberId),
     };
   }
@@ -197,16 +203,23 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     return this.#membership.info;
   }
 
+  /** Whether the state holds renewals that Raft has not committed yet. */
+  get isAhead(): boolean {
+    return this.#applier.isAhead;
+  }
+
   /** What the member measures of itself. */
-  get measures(): { readonly flushMs: number; readonly appendedBytes: number; readonly entriesWaiting: number } {
-    const entriesWaiting = this.#loop.commit - this.#applier.index;
-    return { flushMs: this.#loop.timeouts.flushMs, appendedBytes: this.#log.appendedBytes, entriesWaiting };
+  get measures(): Measures {
+    const entriesWaiting = this.#loop.commit - this.#applier.committedIndex;
+    const { flushMs } = this.#loop.timeouts;
+    return { flushMs, flushes: this.#queue.flushes, appendedBytes: this.#log.appendedBytes, entriesWaiting };
   }
 
   async propose(change: Change): Promise<Applied> {
     // A member of release 0.1.0 would go on without users, and let everybody in.
-    if (change.auth !== undefined && this.state.auth.isBlank) await this.#peers.checkKnowUsers();
-    return this.#proposer.propose(change);
+    if (change.auth !== undefined && this.state.auth.isBlank) await this.#peers.checkKnowUsers(this.state.members);
+    const isDeferred = this.#options.defersRenewals === true && isRenewal(this.state.store, change);
+    return this.#proposer.propose(isDeferred ? { ...change, isRenewal: true } : change);
   }
 
   async readBarrier(): Promise<void> {
@@ -266,12 +279,13 @@ export class Member implements Backend, RaftOwner, PeerHandler {
 
   apply(message: Message): void {
     this.#applier.apply(message.entries);
-    this.#barrier.applied(this.#applier.index);
-    this.#storage.trim(this.#applier.index);
-    this.#checkpointer.maybeWrite(() => {
-      const { index, confState } = this.#applier;
-      return { index, term: this.#storage.termOfApplied(index), confState };
-    });
+    this.#releaseReads();
+    this.#storage.trim(this.#applier.committedIndex);
+    if (!this.#applier.isAhead)
+      this.#checkpointer.maybeWrite(() => {
+        const { index, confState } = this.#applier;
+        return { index, term: this.#storage.termOfApplied(index), confState };
+      });
     this.#notify();
   }
 
@@ -281,7 +295,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
 
   onRead({ context, index }: ReadState): void {
     this.#barrier.confirmed(context, index, this.#nowMs);
-    this.#barrier.applied(this.#applier.index);
+    this.#releaseReads();
   }
 
   onSoftState(state: SoftState): void {
@@ -304,7 +318,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     this.#proposer.tick(nowMs);
     this.#barrier.tick(nowMs);
     this.#leases.tick(nowMs);
-    this.#storage.tick(nowMs, this.#applier.index);
+    this.#storage.tick(nowMs, this.#applier.committedIndex);
     this.#peers.keepOpen();
     if (this.#softState.lead !== 0) this.#record.publish(this.state.members);
   }
@@ -330,6 +344,21 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     });
   }
 
+  #makeRenewalsOwner(): RenewalsOwner | undefined {
+    if (this.#options.defersRenewals !== true) return undefined;
+    return {
+      appliedIndex: () => this.#applier.index,
+      applyEarly: (entries) => {
+        this.#applier.applyEarly(entries);
+        this.#releaseReads();
+        this.#notify();
+      },
+      onMisled: () => this.#fail(new Error(MISLED)),
+      recoveryCommands: () => recoveryCommands(this.state.store, randomId(this.#options.environment)),
+      proposeNothing: async () => this.#proposer.propose({ caller: MEMBER }),
+    };
+  }
+
   #makeMembership(): MembershipKeeper {
     return new MembershipKeeper({
       environment: this.#options.environment,
@@ -338,10 +367,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
       confState: () => this.#applier.confState,
       status: () => this.#loop.raw.status(),
       proposer: this.#proposer,
-      transferLeader: (to) => {
-        this.#loop.raw.transferLeader(to);
-        this.#loop.schedule();
-      },
+      transferLeader: (to) => this.#loop.transferLeader(to),
       leader: () => this.#softState.lead,
     });
   }
@@ -380,19 +406,23 @@ export class Member implements Backend, RaftOwner, PeerHandler {
       this.#states.settle(snapshot);
       restoreCheckpoint(this.state, chunks);
       this.#storage.applySnapshot(snapshot);
-      this.#applier.index = snapshot.index;
-      this.#applier.confState = snapshot.confState;
+      this.#applier.restored(snapshot.index, snapshot.confState);
       this.#checkpointer.replaced(lengthOf(chunks));
       this.#membersChanged();
     }
     this.#storage.append(entries);
     this.#loop.respond(append);
     if (snapshot === null) return;
-    this.#barrier.applied(this.#applier.index);
+    this.#releaseReads();
     this.#notify();
   }
 
-  #captureSnapshot(): Snapshot {
+  #releaseReads(): void {
+    this.#barrier.applied(this.#applier.indexIn(this.#loop.term));
+  }
+
+  #captureSnapshot(): Snapshot | undefined {
+    if (this.#applier.isAhead) return undefined; // a member that lags ends that within a moment
     const { index, confState } = this.#applier;
     const term = this.#storage.termOfApplied(index);
     const snapshot: Snapshot = { index, term, confState, data: new Uint8Array(0) };

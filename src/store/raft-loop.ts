@@ -11,6 +11,7 @@ import { holdVoteRequests } from '../raft/storage-messages.ts';
 import { CommitNotices } from './commit-notices.ts';
 import { campaignTurnMs } from './campaign-turn.ts';
 import { cutByBytes } from './cut-by-bytes.ts';
+import { Renewals, type RenewalsOwner } from './renewals/renewals.ts';
 import { AdaptiveTimeouts, HEARTBEAT_TICKS, TICK_MS } from './adaptive-timeouts.ts';
 
 /** Where the loop takes Raft's work. */
@@ -46,6 +47,8 @@ export interface RaftLoopOptions {
   readonly applied: number;
   readonly environment: Environment;
   readonly log: Log;
+  /** Present: renewals of Leases are kept off the disk for a while. */
+  readonly renewals?: RenewalsOwner | undefined;
 }
 
 interface Proposal {
@@ -80,8 +83,9 @@ export class RaftLoop {
   readonly #log: Log;
   readonly #notices = new CommitNotices();
   #forgoNotice: (() => void) | undefined;
+  readonly #renewals: Renewals | undefined;
 
-  constructor({ id, storage, applied, environment, log }: RaftLoopOptions, owner: RaftOwner) {
+  constructor({ id, storage, applied, environment, log, renewals }: RaftLoopOptions, owner: RaftOwner) {
     this.#owner = owner;
     this.#environment = environment;
     this.#log = log;
@@ -107,6 +111,14 @@ export class RaftLoop {
         error: (line) => log.error(line),
       },
     });
+    const loop = {
+      raw: this.raw,
+      environment,
+      write: (append: Message) => this.#write(append),
+      send: (messages: readonly Message[]) => owner.send(messages),
+      schedule: () => this.schedule(),
+    };
+    this.#renewals = renewals === undefined ? undefined : new Renewals(loop, renewals);
   }
 
   /** Starts the ticks; the first member of all does not wait for a leader that cannot be. */
@@ -119,6 +131,7 @@ export class RaftLoop {
   }
 
   stop(): void {
+    this.#renewals?.flush();
     this.#forgoCampaign?.();
     this.#forgoNotice?.();
     this.#endTicks?.();
@@ -153,9 +166,24 @@ export class RaftLoop {
 
   /** Takes in a message from another member. */
   receive(message: Message): void {
+    this.schedule();
+    if (this.#renewals?.receive(message) === false) return;
     if (message.type === 'MsgProp') this.#notices.proposed(message.from, this.#nowMs);
     if (message.type === 'MsgHeartbeatResp') this.timeouts.answered(this.#nowMs - this.#heartbeatSentMs);
-    this.raw.step(message);
+    if (message.type === 'MsgProp' || message.type === 'MsgReadIndex')
+      this.#afterRecovery(() => this.raw.step(message));
+    else this.raw.step(message);
+  }
+
+  /** Asks for the index that a linearizable read must wait for; the answer goes to `onRead`. */
+  readIndex(context: Uint8Array): void {
+    this.#afterRecovery(() => this.raw.readIndex(context));
+    this.schedule();
+  }
+
+  transferLeader(to: MemberId): void {
+    this.#renewals?.flush(); // the heir needs all of the log on its disk
+    this.raw.transferLeader(to);
     this.schedule();
   }
 
@@ -209,8 +237,7 @@ export class RaftLoop {
     );
     const [heir] = heirs.toSorted(([, a], [, b]) => b.match - a.match);
     if (heir === undefined) return false;
-    this.raw.transferLeader(heir[0]);
-    this.schedule();
+    this.transferLeader(heir[0]);
     return true;
   }
 
@@ -226,6 +253,7 @@ export class RaftLoop {
     }
     this.raw.tick();
     this.#lookAtDisk();
+    this.#renewals?.tick();
     this.#owner.onTick();
     // Most ticks bring no work: another turn of the event loop for each would cost more than the ticks themselves.
     if (this.raw.hasReady()) this.schedule();
@@ -238,7 +266,7 @@ export class RaftLoop {
   }
 
   #send(outgoing: readonly Message[]): void {
-    const now = this.#notices.hold(outgoing, this.#nowMs);
+    const now = this.#notices.hold(this.#renewals?.outgoing(outgoing) ?? outgoing, this.#nowMs);
     if (now.length > 0) this.#owner.send(now);
     if (this.#notices.isEmpty || this.#forgoNotice !== undefined) return;
     this.#forgoNotice = this.#environment.after(NOTICE_MS, () => {
@@ -261,19 +289,30 @@ export class RaftLoop {
     this.#proposals = [];
   }
 
+  #afterRecovery(work: () => void): void {
+    if (this.#renewals === undefined) work();
+    else this.#renewals.recovery.whenDone(work);
+  }
+
   #append(work: Message): void {
+    if (this.#renewals === undefined) this.#write(work);
+    else this.#renewals.append(work);
+  }
+
+  #write(work: Message): void {
     if (this.#writesWaiting === 0) this.#diskHeardMs = this.#nowMs;
     this.#writesWaiting += 1;
     this.#owner.append(work);
   }
 
   #drive(): void {
-    if (this.#proposals.length > 0) this.#proposeAll();
+    if (this.#proposals.length > 0 && this.#renewals?.recovery.isDue !== true) this.#proposeAll();
     while (this.raw.hasReady()) {
       const ready = this.raw.ready();
       if (ready.hardState !== null) {
         this.term = ready.hardState.term;
         this.commit = ready.hardState.commit;
+        this.#renewals?.enter(this.term);
       }
       if (ready.softState !== null) this.#owner.onSoftState(ready.softState);
       const outgoing: Message[] = [];
@@ -285,11 +324,14 @@ export class RaftLoop {
       }
       if (outgoing.some(({ type }) => type === 'MsgHeartbeat')) this.#heartbeatSentMs = this.#nowMs;
       if (outgoing.length > 0) this.#send(outgoing);
-      for (const read of ready.readStates) this.#owner.onRead(read);
+      for (const read of ready.readStates)
+        this.#owner.onRead({ ...read, index: Math.max(read.index, this.#renewals?.readIndex ?? 0) });
       for (const apply of applies) {
         this.#owner.apply(apply);
+        this.#renewals?.applied(apply.entries);
         this.respond(apply);
       }
     }
+    this.#renewals?.advance();
   }
 }

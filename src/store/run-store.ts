@@ -44,6 +44,8 @@ export interface StoreOptions extends FirstStartOptions {
   readonly quotaBytes?: number;
   /** Beyond it new keys and longer values are refused, without an alarm: all else goes on. Absent: no such limit. */
   readonly softQuotaBytes?: number;
+  /** Acknowledges renewals of Kubernetes' Leases before they are flushed; see the README. All members must have it for good. */
+  readonly defersRenewals?: boolean;
   /** 5000 when absent: what Kubernetes asks of etcd's --watch-progress-notify-interval. */
   readonly watchProgressNotifyMs?: number;
   readonly log: Log;
@@ -87,6 +89,7 @@ export async function runStore(options: StoreOptions, signal: AbortSignal): Prom
       sizes: BOARD_SIZES,
       quotaBytes,
       softQuotaBytes: options.softQuotaBytes ?? Infinity,
+      defersRenewals: options.defersRenewals ?? false,
       requestBytesMax: REQUEST_BYTES_MAX,
       log,
     },

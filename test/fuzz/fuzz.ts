@@ -28,6 +28,10 @@ export async function attempt(target: Target, input: Buffer): Promise<Outcome> {
     target.run(input);
     return { isTaken: true, fault: undefined, ms: ms() };
   } catch (error) {
-    return { isTaken: false, fault: target.isRefusal?.(error) === true ? undefined : String(error).slice(0, 200), ms: ms() };
+    return {
+      isTaken: false,
+      fault: target.isRefusal?.(error) === true ? undefined : String(error).slice(0, 200),
+      ms: ms(),
+    };
   }
 }

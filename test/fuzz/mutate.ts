@@ -19,7 +19,9 @@ export function mutate(random: Random, { samples, words, lengthMax }: Corpus): B
     const to = Math.min(text.length, from + random.below(random.oneIn(4) ? 40 : 4));
     const [before, part, after] = [text.slice(0, from), text.slice(from, to), text.slice(to)];
     const word = random.pick(words) ?? String.fromCharCode(random.pick(EDGES) ?? 0);
-    const times = random.oneIn(40) ? random.below(Math.floor(lengthMax / (part.length + word.length + 1))) : random.below(40);
+    const times = random.oneIn(40)
+      ? random.below(Math.floor(lengthMax / (part.length + word.length + 1)))
+      : random.below(40);
     const other = random.pick(samples) ?? '';
     const ways = [
       () => before + after,

@@ -39,7 +39,12 @@ async function work({ name, first, seeds, seconds, msMax, current }: Job): Promi
     slowestMs = Math.max(slowestMs, ms);
     if (fault === undefined && ms <= msMax) continue;
     faults += 1;
-    const shown = JSON.stringify(input.toString('latin1').replaceAll(/(.{1,40}?)\1{5,}/gs, '‹$1›…').slice(0, 200));
+    const shown = JSON.stringify(
+      input
+        .toString('latin1')
+        .replaceAll(/(.{1,40}?)\1{5,}/gs, '‹$1›…')
+        .slice(0, 200),
+    );
     console.log(`--only ${name} --seed ${seed} --seeds 1: ${fault ?? `${ms} ms`}; ${input.length} bytes: ${shown}`);
   }
   console.log(`${name}: ${seed - first} inputs, ${taken} taken, ${faults} faults, slowest ${Math.round(slowestMs)} ms`);
@@ -48,8 +53,12 @@ async function work({ name, first, seeds, seconds, msMax, current }: Job): Promi
 
 /** Whether all went well. */
 async function supervise(job: Job): Promise<boolean> {
-  const worker = new Worker(import.meta.filename, { workerData: job, resourceLimits: { maxOldGenerationSizeMb: HEAP_MB } });
-  const report = (why: unknown): void => console.log(`--only ${job.name} --seed ${job.current[0]} --seeds 1: ${String(why)}`);
+  const worker = new Worker(import.meta.filename, {
+    workerData: job,
+    resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
+  });
+  const report = (why: unknown): void =>
+    console.log(`--only ${job.name} --seed ${job.current[0]} --seeds 1: ${String(why)}`);
   let last: number | undefined;
   const timer = setInterval(() => {
     if (last === job.current[0]) void worker.terminate().then(() => report('hangs'));

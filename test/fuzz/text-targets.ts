@@ -51,7 +51,9 @@ const cel: Target = {
     "'%s %d %.2f'.format(['a', 1, 2.0]).findAll('[a-z]*', 2) + lists.range(9).map(i, string(bytes(string(i))))",
     "[[1], [2]].flatten().distinct().slice(0, 1).sum() - -9223372036854775807 / int('1') in [uint(1), dyn(null)]",
   ],
-  words: words("(§[§{1:§!§-§.a§[0]§ + 1§ + 'aa'§ || true§true ? 1 : §9§e9§'§\"\"\"§\\§b'§.map(x, [x, x])§.map(x, x + x)§.map(x, {x: x})§dyn(§1,§a§.replace('', 'abc')"),
+  words: words(
+    "(§[§{1:§!§-§.a§[0]§ + 1§ + 'aa'§ || true§true ? 1 : §9§e9§'§\"\"\"§\\§b'§.map(x, [x, x])§.map(x, x + x)§.map(x, {x: x})§dyn(§1,§a§.replace('', 'abc')",
+  ),
   lengthMax: 100_000,
   run(input) {
     const program = ENVIRONMENT.compile(input.toString());

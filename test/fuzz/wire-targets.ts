@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { builtInDecoder, builtInEncoder } from '../../src/api/schema/load.ts';
-import { answersIn, askedNames, encodeNames, encodeQuery, encodeReply, parseQuery } from '../../src/network/dns/packet.ts';
+import {
+  answersIn,
+  askedNames,
+  encodeNames,
+  encodeQuery,
+  encodeReply,
+  parseQuery,
+} from '../../src/network/dns/packet.ts';
 import { aged, cacheSeconds, fitted, layoutOf } from '../../src/network/dns/wire.ts';
 import { ProtobufError } from '../../src/protobuf/protobuf-reader.ts';
 import { command } from '../../src/store/command.ts';
@@ -30,12 +37,21 @@ function objectTarget(definition: string, sample: Record<string, unknown>): Targ
   };
 }
 
-const put = { key: Buffer.from('k'), value: Buffer.from('v'), lease: 7n, prevKv: true, ignoreValue: false, ignoreLease: false };
+const put = {
+  key: Buffer.from('k'),
+  value: Buffer.from('v'),
+  lease: 7n,
+  prevKv: true,
+  ignoreValue: false,
+  ignoreLease: false,
+};
 const op = { requestPut: put, requestRange: undefined, requestDeleteRange: undefined, requestTxn: undefined };
 const inner = { ...op, requestPut: undefined, requestTxn: { compare: [], success: [op], failure: [] } };
 
 const storeProtobuf: Target = {
-  samples: texts(command.encode({ id: 1, session: 2 ** 40, txn: { compare: [], success: [op, inner], failure: [inner] } })),
+  samples: texts(
+    command.encode({ id: 1, session: 2 ** 40, txn: { compare: [], success: [op, inner], failure: [inner] } }),
+  ),
   words: [],
   lengthMax: 200_000,
   run: (input) => void command.encode(command.decode(input)),
@@ -80,11 +96,22 @@ const mdns: Target = {
   samples: texts(encodeQuery(0, 'photos.local', 'A'), encodeNames([['photos.local', '192.168.1.200']], 120)),
   words: [],
   lengthMax: 9000,
-  run: (input) => void encodeNames(askedNames(input).map((name) => [name, '192.168.1.200']), 120),
+  run: (input) =>
+    void encodeNames(
+      askedNames(input).map((name) => [name, '192.168.1.200']),
+      120,
+    ),
 };
 
 const spdy: Target = {
-  samples: texts(Buffer.concat([synStream(1, { a: 'b' }, true), dataFrame(1, Buffer.from('hello'), false), pingFrame(2), dataFrame(1, Buffer.alloc(0), true)])),
+  samples: texts(
+    Buffer.concat([
+      synStream(1, { a: 'b' }, true),
+      dataFrame(1, Buffer.from('hello'), false),
+      pingFrame(2),
+      dataFrame(1, Buffer.alloc(0), true),
+    ]),
+  ),
   words: [],
   lengthMax: 100_000,
   /** The events are the same however the bytes are cut into packets. */
@@ -92,7 +119,9 @@ const spdy: Target = {
     const heard = (parts: readonly Buffer[]): string => {
       const reader = new SpdyFrameReader();
       const events = parts.flatMap((part) => reader.read(part));
-      return events.map((event) => (event.type === 'data' ? event.bytes.toString('hex') : JSON.stringify(event))).join('');
+      return events
+        .map((event) => (event.type === 'data' ? event.bytes.toString('hex') : JSON.stringify(event)))
+        .join('');
     };
     const cut = (input[input.length >> 1] ?? 0) % (input.length + 1);
     assert.equal(heard([input.subarray(0, cut), input.subarray(cut)]), heard([input]));
@@ -106,9 +135,12 @@ export const WIRE_TARGETS = {
     metadata,
     spec: { containers: [container, {}], volumes: [{ name: 'v', emptyDir: {} }], priority: -1 },
   }),
-  'protobuf-definition': objectTarget('io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition', {
-    spec: { versions: [{ name: 'v1', subresources: { status: {} }, schema: { openAPIV3Schema: schema } }] },
-  }),
+  'protobuf-definition': objectTarget(
+    'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition',
+    {
+      spec: { versions: [{ name: 'v1', subresources: { status: {} }, schema: { openAPIV3Schema: schema } }] },
+    },
+  ),
   'protobuf-store': storeProtobuf,
   dns,
   mdns,

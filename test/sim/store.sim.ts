@@ -4,6 +4,7 @@ import { simulate } from './store/simulation.ts';
 
 // node test/sim/store.sim.ts --seed 1 --seeds 100            the seeds 1 to 100
 // node test/sim/store.sim.ts --seconds 600                   new seeds for ten minutes
+// node test/sim/store.sim.ts --renewals --seconds 600        with Leases whose renewals are kept off the disks
 // BRAMBLE_LOG_LEVEL=debug node test/sim/store.sim.ts --seed 7 --seeds 1 --log
 const { values } = parseArgs({
   options: {
@@ -11,6 +12,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: 'Infinity' },
     seconds: { type: 'string', default: 'Infinity' },
     simulated: { type: 'string', default: '20' },
+    renewals: { type: 'boolean', default: false },
     log: { type: 'boolean', default: false },
   },
 });
@@ -22,13 +24,13 @@ let failures = 0;
 let seed = first;
 for (const startMs = performance.now(); seed < first + count && performance.now() - startMs < limitMs; seed += 1) {
   try {
-    const result = await simulate({ seed, seconds: Number(values.simulated), ...log });
+    const result = await simulate({ seed, seconds: Number(values.simulated), hasRenewals: values.renewals, ...log });
     for (const [key, value] of Object.entries(result)) sum[key] = (sum[key] ?? 0) + Number(value);
     if (count === 1) console.log(result);
   } catch (error) {
     failures += 1;
     console.error(
-      `seed ${seed}, repeat by: node test/sim/store.sim.ts --seed ${seed} --seeds 1 --simulated ${values.simulated}:`,
+      `seed ${seed}, repeat by: node test/sim/store.sim.ts --seed ${seed} --seeds 1 --simulated ${values.simulated}${values.renewals ? ' --renewals' : ''}:`,
       error,
     );
   }

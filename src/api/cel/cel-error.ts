@@ -41,7 +41,9 @@ function display(source: string, { at, message }: Issue): string {
   const end = source.indexOf('\n', start);
   const snippet = source.slice(start, end < 0 ? undefined : end).replaceAll('\t', ' ');
   if (snippet.length > SNIPPET_LENGTH_MAX) return head;
-  const dots = source.slice(start, at).replaceAll(/\p{ASCII}+|./gsu, (run) => (isWide(run) ? '．' : '.'.repeat(run.length)));
+  const dots = source
+    .slice(start, at)
+    .replaceAll(/\p{ASCII}+|./gsu, (run) => (isWide(run) ? '．' : '.'.repeat(run.length)));
   return `${head}\n | ${snippet}\n | ${dots}${isWide(source[at] ?? ' ') ? '＾' : '^'}`;
 }
 

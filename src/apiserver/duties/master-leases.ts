@@ -1,6 +1,7 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { pause } from '../../process/pause.ts';
+import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Storage } from '../storage/storage.ts';
 import { publishApiServers } from './kubernetes-service.ts';
@@ -13,6 +14,7 @@ const LEAVE_TIMEOUT_MS = 2000;
 
 export interface MasterLeasesOptions {
   readonly storage: Storage;
+  readonly client: Pick<EtcdClient, 'leaseGrant' | 'leaseKeepAlive'>;
   readonly registry: RegistryAccess;
   /** Where this API server is reached. */
   readonly address: string;
@@ -27,9 +29,10 @@ export interface MasterLeasesOptions {
  */
 export async function runMasterLeases(options: MasterLeasesOptions, signal: AbortSignal): Promise<void> {
   const { clock, log } = options;
+  let held: Held | undefined;
   while (!signal.aborted) {
     try {
-      await hold(options, signal);
+      held = await hold(options, held, signal);
       await publish(options, signal);
     } catch (error) {
       if (!signal.aborted) log.warn('could not publish the API servers', { error });
@@ -41,17 +44,32 @@ export async function runMasterLeases(options: MasterLeasesOptions, signal: Abor
   );
 }
 
-async function hold({ storage, address }: MasterLeasesOptions, signal: AbortSignal): Promise<void> {
+/** The store's lease, and the revision of the key that hangs on it. */
+interface Held {
+  readonly lease: bigint;
+  readonly revision: number;
+}
+
+/** Keeps the lease alive, which writes nothing to the store's log; the key is written only when it is not ours any more. */
+async function hold(
+  { storage, client, address }: MasterLeasesOptions,
+  held: Held | undefined,
+  signal: AbortSignal,
+): Promise<Held | undefined> {
   const key = PREFIX + address;
+  const { item } = await storage.get(key, signal);
+  const isOurs = held !== undefined && item?.revision === held.revision;
+  if (isOurs && (await client.leaseKeepAlive(held.lease, { signal })) > 0) return held;
+  const { id: lease } = await client.leaseGrant(TTL_SECONDS, 0n, { signal });
   const text = JSON.stringify({
     kind: 'Endpoints',
     apiVersion: 'v1',
     metadata: { creationTimestamp: null },
     subsets: [{ addresses: [{ ip: address }] }],
   });
-  const { item } = await storage.get(key, signal);
   // The key can only be lost to a server with the same address, which then holds it for both.
-  await storage.put({ key, text, expectedRevision: item?.revision ?? 0, ttlSeconds: TTL_SECONDS }, signal);
+  const result = await storage.put({ key, text, expectedRevision: item?.revision ?? 0, lease }, signal);
+  return result.ok ? { lease, revision: result.revision } : undefined;
 }
 
 async function publish({ storage, registry, port }: MasterLeasesOptions, signal: AbortSignal): Promise<void> {

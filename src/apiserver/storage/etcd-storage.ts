@@ -78,8 +78,11 @@ export class EtcdStorage implements Storage {
     return this.#nextRevisionRead;
   }
 
-  async put({ key, text, expectedRevision, ttlSeconds }: PutRequest, signal: AbortSignal): Promise<WriteResult> {
-    const lease = ttlSeconds === undefined ? 0n : await this.#leases.lease(ttlSeconds);
+  async put(
+    { key, text, expectedRevision, ttlSeconds, lease: own = 0n }: PutRequest,
+    signal: AbortSignal,
+  ): Promise<WriteResult> {
+    const lease = ttlSeconds === undefined ? own : await this.#leases.lease(ttlSeconds);
     const bytes = Buffer.from(key);
     for (let attempt = 1; ; attempt += 1) {
       const sealed = this.#codec.seal(key, Buffer.from(text));

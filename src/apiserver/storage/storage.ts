@@ -75,6 +75,8 @@ export interface PutRequest {
   readonly expectedRevision: number;
   /** The key goes by itself after about this long. */
   readonly ttlSeconds?: number;
+  /** Or with this lease of the store, which the caller keeps alive. */
+  readonly lease?: bigint;
 }
 
 /** The first key after all those that begin with `prefix`. */

@@ -56,10 +56,14 @@ export class Peers {
     return this.#links.get(id);
   }
 
-  /** Settles when every other member has said that it knows users. @throws EtcdError NotCapable, Unhealthy */
-  async checkKnowUsers(): Promise<void> {
+  /**
+   * Settles when every other member has said that it knows users. One that was added and has never started has no name yet,
+   * and is not asked. @throws EtcdError NotCapable, Unhealthy
+   */
+  async checkKnowUsers(members: ReadonlyMap<number, MemberInfo>): Promise<void> {
     await Promise.all(
-      [...this.#links.values()].map(async (link) => {
+      [...this.#links].map(async ([id, link]) => {
+        if (members.get(id)?.name === '') return;
         const info = await link.askInfo(ASK_TIMEOUT_MS).catch((error: unknown) => {
           throw new EtcdError('Unhealthy', { cause: error });
         });

@@ -11,6 +11,7 @@ type Response = ServerResponse | Http2ServerResponse;
 export interface Measures {
   /** A flush rarely takes longer, in milliseconds. */
   readonly flushMs: number;
+  readonly flushes: number;
   readonly appendedBytes: number;
   readonly entriesWaiting: number;
 }
@@ -86,7 +87,7 @@ function health(reason: string): string {
 }
 
 /** Prometheus text; etcd's names where it has one. */
-function metrics(backend: Backend, { flushMs, appendedBytes, entriesWaiting }: Measures): string {
+function metrics(backend: Backend, { flushMs, flushes, appendedBytes, entriesWaiting }: Measures): string {
   const { status, state } = backend;
   const rows: readonly [string, 'gauge' | 'counter', string, number][] = [
     ['etcd_server_has_leader', 'gauge', 'Whether a leader is known.', status.leader === 0n ? 0 : 1],
@@ -99,6 +100,7 @@ function metrics(backend: Backend, { flushMs, appendedBytes, entriesWaiting }: M
     ['etcd_debugging_mvcc_current_revision', 'gauge', 'Revision.', state.store.revision],
     ['etcd_debugging_mvcc_compact_revision', 'gauge', 'First revision with history.', state.store.compactRevision],
     ['bramble_store_flush_usual_max_seconds', 'gauge', 'What a flush mostly takes at most.', flushMs / 1000],
+    ['bramble_store_log_flushes_total', 'counter', 'Flushes of the log.', flushes],
     ['bramble_store_log_appended_bytes_total', 'counter', 'Bytes written to the log.', appendedBytes],
     ['bramble_store_entries_waiting', 'gauge', 'Committed and not applied.', entriesWaiting],
     ['process_resident_memory_bytes', 'gauge', 'Resident memory.', process.memoryUsage.rss()],

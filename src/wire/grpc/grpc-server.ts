@@ -148,7 +148,8 @@ export class GrpcServer {
         const rest = isOther ? first.subarray(other.preface.length) : first;
         if (rest.length > 0) socket.unshift(rest);
         if (isOther) other.onSocket(socket);
-        else if (http1 === undefined || HTTP2_PREFACE.startsWith(first.toString('latin1', 0, HTTP2_PREFACE.length))) toHttp2();
+        else if (http1 === undefined || HTTP2_PREFACE.startsWith(first.toString('latin1', 0, HTTP2_PREFACE.length)))
+          toHttp2();
         else http1.emit('connection', socket);
       });
     });

@@ -112,7 +112,10 @@ const CASES: readonly Case[] = [
     options: { body: YAML_BOMB, headers: YAML },
   },
   { ...post('YAML 100,000 deep', undefined, 400), options: { body: '['.repeat(DEPTH), headers: YAML } },
-  { ...post('aliases of a long text', undefined, 400, 'excessive aliasing'), options: { body: LONG_ALIASES, headers: YAML } },
+  {
+    ...post('aliases of a long text', undefined, 400, 'excessive aliasing'),
+    options: { body: LONG_ALIASES, headers: YAML },
+  },
   { ...patch('the same in an apply', LONG_ALIASES, APPLY, 400), path: `${CONFIG_MAPS}/there?fieldManager=a` },
   { ...patch('the same as options of a deletion', LONG_ALIASES, YAML, 400), method: 'DELETE' },
   post('a field 2,000 deep', `{"x":${'['.repeat(2000)}${']'.repeat(2000)}}`, 400, 'exceeded max depth'),

@@ -3,6 +3,7 @@ import { COMPARE_RESULT, COMPARE_TARGET } from '../../../src/store/etcd-api/kv.t
 import type { Compare, PutRequest, RangeRequest, RequestOp, TxnResponse } from '../../../src/store/etcd-api/kv.ts';
 import { executeRange } from '../../../src/store/mvcc/execute.ts';
 import type { Member } from '../../../src/store/member.ts';
+import { FILLER_KEY } from '../../../src/store/renewals/renewal.ts';
 import { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
 import { must } from './history.ts';
 import type { History, Seen } from './history.ts';
@@ -175,7 +176,9 @@ export class Client {
     const revision = 1 + timeline.random.below(store.revision);
     try {
       const { kvs } = executeRange(member.state, rangeRequest('', revision));
-      compareSeen(kvs.map(seenOf), history.allAt(revision), `an old read at ${revision}`);
+      // Between a lost renewal and the recovery after it, the past of a Lease depends on whom one asks.
+      const isKept = ({ key }: Seen): boolean => history.lost === 0 || !key.startsWith('/');
+      compareSeen(kvs.map(seenOf).filter(isKept), history.allAt(revision).filter(isKept), `an old read at ${revision}`);
     } catch (error) {
       const isGone = error instanceof EtcdError && error.reason === 'Compacted' && revision < history.compactionAsked;
       if (!isGone) throw error instanceof EtcdError ? new Error(`read at ${revision}`, { cause: error }) : error;
@@ -245,7 +248,7 @@ function answerOf({ succeeded, header }: TxnResponse): { readonly succeeded: boo
   return { succeeded, revision: header.revision };
 }
 
-function modRevisionIs(key: string, modRevision: number): Compare {
+export function modRevisionIs(key: string, modRevision: number): Compare {
   return {
     result: COMPARE_RESULT.equal,
     target: COMPARE_TARGET.mod,
@@ -259,7 +262,7 @@ function modRevisionIs(key: string, modRevision: number): Compare {
   };
 }
 
-function op(one: Partial<RequestOp>): RequestOp {
+export function op(one: Partial<RequestOp>): RequestOp {
   return {
     requestRange: undefined,
     requestPut: undefined,
@@ -294,6 +297,9 @@ function seenOf({ key, value, modRevision }: { key: Buffer; value: Buffer; modRe
 
 function compareSeen(found: readonly Seen[], expected: readonly Seen[], what: string): void {
   const text = (all: readonly Seen[]): string =>
-    all.map(({ key, value, modRevision }) => `${key}@${modRevision}=${value.slice(0, 12)}`).join(' ');
+    all
+      .filter(({ key }) => key !== FILLER_KEY)
+      .map(({ key, value, modRevision }) => `${key}@${modRevision}=${value.slice(0, 12)}`)
+      .join(' ');
   must(text(found) === text(expected), `${what} gives ${text(found)}; there is ${text(expected)}`);
 }

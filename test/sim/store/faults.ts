@@ -43,6 +43,10 @@ function breakPower(
   else if (fault === 'cutPowerOfMajority') {
     const spared = new Set(Array.from({ length: Math.floor((all.length - 1) / 2) }, () => random.pick(all)));
     simulation.cutPower(all.filter((station) => !spared.has(station)));
+  } else if (fault === 'outliveOthers') {
+    // One keeps its memory, and sleeps through the election that the others hold when they are back.
+    one.freeze(random.below(FREEZE_MS_MAX));
+    simulation.cutPower(all.filter((station) => station !== one));
   } else if (fault === 'kill') {
     simulation.crashes += 1;
     one.kill();

@@ -66,7 +66,8 @@ export class GroupChecker {
     if (status.leader === status.memberId) this.#onLeader(Number(status.memberId), status.term);
     must(status.index >= observed.commitIndex, `${name} takes back commit ${observed.commitIndex}`);
     observed.commitIndex = status.index;
-    if (status.appliedIndex === observed.appliedIndex) return;
+    if (member.isAhead) observed.revision = this.history.observe(name, state.store, observed.revision);
+    if (member.isAhead || status.appliedIndex === observed.appliedIndex) return;
     must(status.appliedIndex > observed.appliedIndex, `${name} takes back what it applied at ${observed.appliedIndex}`);
     observed.appliedIndex = status.appliedIndex;
     observed.revision = this.history.observe(name, state.store, observed.revision);

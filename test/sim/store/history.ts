@@ -2,6 +2,7 @@ import { isTombstone } from '../../../src/store/mvcc/key-history.ts';
 import type { Version } from '../../../src/store/mvcc/key-history.ts';
 import type { MvccStore } from '../../../src/store/mvcc/mvcc-store.ts';
 import { valueBytes } from '../../../src/store/mvcc/value-heap.ts';
+import { FILLER_KEY } from '../../../src/store/renewals/renewal.ts';
 import { ViolationError } from '../raft/checker.ts';
 
 /** One write of one key, as the first member that applied it had it. */
@@ -33,6 +34,9 @@ export class History {
   readonly #byKey = new Map<string, Write[]>();
   readonly #values = new Set<string>();
   readonly #refused = new Set<string>();
+  /** Values of renewals, and the revisions that a recovery has skipped. */
+  readonly #renewals = new Set<string>();
+  readonly #skipped = new Set<number>();
   /** Highest revision that a client has been told of. */
   acknowledged = 1;
   /** Highest revision for whose compaction a client has asked. */
@@ -44,7 +48,7 @@ export class History {
 
   /** Takes in what a member's store holds beyond `after`; gives how far it is. */
   observe(name: string, store: MvccStore, after: number): number {
-    const from = Math.max(after, store.compactRevision) + 1;
+    const from = Math.max(Math.min(after, store.revision), store.compactRevision) + 1;
     const { changes } = store;
     let writes: Write[] = [];
     let next = from;
@@ -94,6 +98,20 @@ export class History {
     return writes;
   }
 
+  /** This value renews a Lease: of all writes, it alone may be missing after a recovery has skipped its revision. */
+  mayBeLost(value: string): void {
+    this.#renewals.add(value);
+  }
+
+  isSkipped(revision: number): boolean {
+    return this.#skipped.has(revision);
+  }
+
+  /** Renewals that were applied somewhere and then lost. */
+  get lost(): number {
+    return [...this.#skipped].filter((revision) => this.at(revision).length > 0).length;
+  }
+
   /** A write was refused for good: its value is never to be seen. */
   refused(value: string): void {
     must(!this.#values.has(value), `"${value}" was refused, and written`);
@@ -106,15 +124,24 @@ export class History {
     this.acknowledged = Math.max(this.acknowledged, revision);
   }
 
-  #note(name: string, revision: number, writes: readonly Write[]): void {
+  #note(name: string, revision: number, all: readonly Write[]): void {
+    const writes = all.filter(({ key }) => key !== FILLER_KEY);
+    if (writes.length === 0) this.#skipped.add(revision);
     const known = this.#revisions[revision];
-    if (known !== undefined) {
+    const isLosable = ({ value }: Write): boolean => this.#renewals.has(value ?? '');
+    if (this.#skipped.has(revision))
+      must(
+        [...writes, ...(known ?? [])].every(isLosable),
+        `revision ${revision} is skipped, and was no renewal (${name})`,
+      );
+    if (known !== undefined && writes.length === 0) return;
+    if (known !== undefined && known.length > 0) {
       const [theirs, ours] = [textOf(known), textOf(writes)];
       must(theirs === ours, `${name} has at revision ${revision} ${ours}, others have ${theirs}`);
       return;
     }
-    must(revision === this.revision + 1, `${name} has revision ${revision}; nobody had ${this.revision + 1}`);
-    this.#revisions.push(writes);
+    must(revision <= this.revision + 1, `${name} has revision ${revision}; nobody had ${this.revision + 1}`);
+    this.#revisions[revision] = writes;
     for (const write of writes) {
       const { key, value } = write;
       if (value !== null) {
@@ -124,7 +151,7 @@ export class History {
       }
       const writesOfKey = this.#byKey.get(key);
       if (writesOfKey === undefined) this.#byKey.set(key, [write]);
-      else writesOfKey.push(write);
+      else writesOfKey.splice(writesOfKey.findLastIndex((one) => one.revision <= revision) + 1, 0, write);
     }
   }
 }

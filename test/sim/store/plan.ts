@@ -9,6 +9,7 @@ export type Fault =
   | 'cutPowerOfLeader'
   | 'cutAllPower'
   | 'cutPowerOfMajority'
+  | 'outliveOthers'
   | 'kill'
   | 'stop'
   | 'freeze'
@@ -60,6 +61,12 @@ export interface Plan {
   readonly cutAfterAnswerOneIn: number;
   /** A process that is down comes back within this. */
   readonly downMsMax: number;
+  /** Clients that each renew a Lease, up to `renewMsMax` after the last time. */
+  readonly renewers: number;
+  readonly renewMsMax: number;
+  /** One member in so many runs an older release; one that starts after `upgradeAtMs` runs this one. */
+  readonly oldOneIn: number;
+  readonly upgradeAtMs: number;
   readonly network: NetworkManners;
   readonly disk: DiskManners;
 }
@@ -90,12 +97,37 @@ export function drawPlan(random: Random): Plan {
     cutAfterPromiseOneIn: random.pick([Infinity, 50, 500]) ?? 500,
     cutAfterAnswerOneIn: random.pick([Infinity, 20, 100]) ?? 100,
     downMsMax: random.pick([200, 1500, 6000]) ?? 1500,
+    renewers: 0,
+    renewMsMax: 0,
+    oldOneIn: Infinity,
+    upgradeAtMs: 0,
     network: drawNetwork(random),
     disk: {
       latencyMsMax: random.pick([1, 8, 40]) ?? 1,
       stallOneIn: random.pick([Infinity, 300, 50]) ?? 300,
       lieOneIn: Infinity,
     },
+  };
+}
+
+/** A plan with calm stretches, in which renewals pile up in memory before the next fault. */
+export function drawRenewalsPlan(random: Random): Plan {
+  const plan = drawPlan(random);
+  const isCalm = !random.oneIn(4);
+  return {
+    ...plan,
+    voters: random.oneIn(8) ? 1 : plan.voters,
+    clients: 1 + random.below(2),
+    thinkMsMax: random.pick([300, 3000, 10_000]) ?? 3000,
+    faultMsMax: random.pick([2000, 6000]) ?? 2000,
+    faults: [...plan.faults, 'heal', 'heal', 'cutAllPower', 'cutPowerOfMajority', 'outliveOthers', 'outliveOthers'],
+    cutAfterAnswerOneIn: random.pick([Infinity, 300]) ?? 300,
+    downMsMax: random.pick([200, 1500]) ?? 200,
+    renewers: 1 + random.below(4),
+    renewMsMax: random.pick([20, 200]) ?? 200,
+    oldOneIn: random.pick([Infinity, Infinity, 3]) ?? 3,
+    upgradeAtMs: random.below(8000),
+    network: isCalm ? { lossOneIn: Infinity, repeatOneIn: 50, delayMsMax: 5 } : plan.network,
   };
 }
 

@@ -23,6 +23,8 @@ interface Pending {
 
 /** A disk that outlives the processes that use it, and keeps what was acknowledged. */
 export class SimDisk {
+  /** Writes to open files; each is one flush. */
+  flushes = 0;
   readonly #timeline: Timeline;
   readonly #files = new Map<string, Buffer>();
   readonly #pending = new Set<Pending>();
@@ -88,6 +90,7 @@ export class SimDisk {
     if (file === undefined) throw new Error(`no such file: "${name}"`);
     return {
       write: (position, from) => {
+        this.flushes += 1;
         const bytes = Buffer.from(from);
         return this.#do(
           { finish: () => this.#write(file, position, bytes), tear: () => this.#tear(file, position, bytes) },

@@ -1,6 +1,6 @@
 import { silentLog } from '../../../src/process/log.ts';
 import type { Log } from '../../../src/process/log.ts';
-import { Member } from '../../../src/store/member.ts';
+import { Member, MISLED } from '../../../src/store/member.ts';
 import type { MemberSizes } from '../../../src/store/member-sizes.ts';
 import { joinMember, openMember, readIdentity } from '../../../src/store/open-member.ts';
 import type { Identity } from '../../../src/store/open-member.ts';
@@ -21,6 +21,8 @@ export interface SimStoreMemberOptions {
   readonly onProgress: (member: Member, observed: Observed) => void;
   /** Something was thrown that a member must not throw. */
   readonly onFailure: (error: unknown) => void;
+  /** Asked at each start; false stands for an older release, which flushes every entry. */
+  readonly defersRenewals: () => boolean;
   readonly log?: Log;
 }
 
@@ -36,6 +38,8 @@ export class SimStoreMember implements Station {
   #stop = new AbortController();
   /** It has found that it belongs to the cluster no more: it is not to be started again. */
   isRemoved = false;
+  /** Times that it ended because it had applied renewals that the others lost. */
+  misled = 0;
 
   constructor(options: SimStoreMemberOptions) {
     this.url = options.url;
@@ -102,6 +106,7 @@ export class SimStoreMember implements Station {
       openLink: (target) => network.openLink(url, life, target),
       environment: timeline.environmentOf(life),
       sizes,
+      defersRenewals: this.#options.defersRenewals(),
       quotaBytes: 2 ** 31,
       requestBytesMax: 1 << 20,
       log: log.part(`${url} from ${Math.round(life.bornMs)} on`),
@@ -120,6 +125,7 @@ export class SimStoreMember implements Station {
     if (life.isOver) return;
     this.kill();
     if (error instanceof Error && error.message === REMOVED) this.isRemoved = true;
+    else if (error instanceof Error && error.message === MISLED) this.misled += 1;
     else if (error !== undefined) this.#options.onFailure(error);
   }
 }

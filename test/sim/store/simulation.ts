@@ -11,8 +11,9 @@ import { breakSomething } from './faults.ts';
 import { GroupChecker } from './group-checker.ts';
 import { must } from './history.ts';
 import { LeaseChecker } from './lease-checker.ts';
-import { drawPlan } from './plan.ts';
+import { drawPlan, drawRenewalsPlan } from './plan.ts';
 import type { Plan } from './plan.ts';
+import { Renewer } from './renewer.ts';
 import { SimDisk } from './sim-disk.ts';
 import { HEALTHY_NETWORK, SimNetwork } from './sim-network.ts';
 import { SimStoreMember } from './sim-store-member.ts';
@@ -26,6 +27,10 @@ export interface SimulationOptions {
   readonly seconds: number;
   /** One write in so many is lost by a disk that says it has it. */
   readonly lieOneIn?: number;
+  /** Kubernetes' Leases are renewed, other writes are rare, and members keep renewals off their disks. */
+  readonly hasRenewals?: boolean;
+  /** In the place of what the seed draws. */
+  readonly plan?: Partial<Plan>;
   readonly log?: Log;
 }
 
@@ -40,6 +45,11 @@ export interface SimulationResult {
   readonly crashes: number;
   readonly changes: number;
   readonly snapshots: number;
+  /** Renewals that were acknowledged; those that were lost; members that started again because of it. */
+  readonly renewals: number;
+  readonly lost: number;
+  readonly misled: number;
+  readonly flushes: number;
   /** Simulated time from the end of the faults until all was well. */
   readonly recoveryMs: number;
 }
@@ -66,6 +76,7 @@ export class Simulation {
   readonly #leases: LeaseChecker;
   readonly #checker: GroupChecker;
   readonly #clients: Client[];
+  readonly #renewers: Renewer[];
   readonly #watchers: Watcher[];
   readonly #admins: readonly Admin[];
   #snapshots = 0;
@@ -78,7 +89,7 @@ export class Simulation {
     this.#options = options;
     this.random = new Random(options.seed);
     this.timeline = new Timeline(this.random);
-    this.plan = drawPlan(this.random);
+    this.plan = { ...(options.hasRenewals === true ? drawRenewalsPlan : drawPlan)(this.random), ...options.plan };
     this.#leases = new LeaseChecker(this.timeline);
     this.#checker = new GroupChecker(this.#leases);
     this.network = new SimNetwork(this.timeline, this.stations, (message) => {
@@ -103,11 +114,13 @@ export class Simulation {
           onAnswer: () => this.#onAnswer(),
         }),
     );
-    this.#watchers = [
-      ['a', 'z'],
-      ['a', 'c'],
-      ['k', 'l'],
-    ].map(([key = '', end = '']) => new Watcher({ ...world, name: `the watch of ${key} to ${end}`, key, end }));
+    this.#renewers = Array.from(
+      { length: this.plan.renewers },
+      (_, i) => new Renewer({ ...world, name: `r${i}`, onAnswer: () => this.#onAnswer() }),
+    );
+    this.#watchers = [...(this.plan.renewers > 0 ? [['/', '0']] : []), ['a', 'z'], ['a', 'c'], ['k', 'l']].map(
+      ([key = '', end = '']) => new Watcher({ ...world, name: `the watch of ${key} to ${end}`, key, end }),
+    );
     const addBoard = (added: ApiMember): void => this.#join(added);
     const removeBoard = (url: string): void => this.#retire(url);
     this.#admins = ['ada', 'bob'].map((name) => new Admin({ name, timeline, members, addBoard, removeBoard }));
@@ -215,7 +228,10 @@ export class Simulation {
     const { timeline, network, plan } = this;
     const { lieOneIn = Infinity, log } = this.#options;
     const disk = new SimDisk(timeline, { ...plan.disk, lieOneIn });
+    // One member in `oldOneIn` runs an older release, until it is upgraded at some start.
+    let isOld = plan.renewers === 0 || (plan.oldOneIn < Infinity && this.random.oneIn(plan.oldOneIn));
     const station = new SimStoreMember({
+      defersRenewals: () => !(isOld &&= plan.renewers === 0 || timeline.nowMs < plan.upgradeAtMs),
       url,
       identity,
       disk,
@@ -248,7 +264,8 @@ export class Simulation {
 
   #begin(): void {
     const { timeline, random, plan } = this;
-    for (const client of this.#clients) this.#keepAsking(client);
+    for (const client of this.#clients) this.#keepAsking(client, plan.thinkMsMax);
+    for (const renewer of this.#renewers) this.#keepAsking(renewer, plan.renewMsMax);
     const look = (): void => {
       for (const watcher of this.#watchers) {
         if (random.oneIn(30)) watcher.leave();
@@ -267,13 +284,13 @@ export class Simulation {
     timeline.after(random.below(2000), fault);
   }
 
-  #keepAsking(client: Client): void {
-    const { timeline, random, plan } = this;
+  #keepAsking(client: Pick<Client, 'ask'>, thinkMsMax: number): void {
+    const { timeline, random } = this;
     const ask = (): void => {
       client
         .ask()
         .catch((error: unknown) => this.fail(error))
-        .finally(() => timeline.after(1 + random.below(plan.thinkMsMax), ask));
+        .finally(() => timeline.after(1 + random.below(thinkMsMax), ask));
     };
     timeline.after(random.below(1000), ask);
   }
@@ -367,6 +384,10 @@ export class Simulation {
       crashes: this.crashes,
       changes: this.#admins.reduce((all, { changes }) => all + changes, 0),
       snapshots: this.#snapshots,
+      renewals: this.#renewers.reduce((all, { renewals }) => all + renewals, 0),
+      lost: this.#checker.history.lost,
+      misled: this.stations.values().reduce((all, { misled }) => all + misled, 0),
+      flushes: this.stations.values().reduce((all, { disk }) => all + disk.flushes, 0),
       recoveryMs,
     };
   }

@@ -106,10 +106,12 @@ export class Watcher {
       this.leave();
     } else if (events.length > 0) {
       const last = events.at(-1)?.kv?.modRevision ?? 0;
-      const found = events.map(
-        ({ type, kv }) =>
-          `${kv?.modRevision} ${kv?.key.toString()}=${type === EVENT_TYPE.delete ? null : kv?.value.toString()}`,
-      );
+      const found = events
+        .filter(({ kv }) => !this.#options.history.isSkipped(kv?.modRevision ?? 0))
+        .map(
+          ({ type, kv }) =>
+            `${kv?.modRevision} ${kv?.key.toString()}=${type === EVENT_TYPE.delete ? null : kv?.value.toString()}`,
+        );
       const expected = this.#expected(this.#seen ?? 0, last);
       must(
         found.join() === expected.join(),
@@ -127,6 +129,8 @@ export class Watcher {
   #expected(after: number, upTo: number): string[] {
     const { history, key: first, end } = this.#options;
     const writes = history.between(after, upTo, (key) => key >= first && key < end);
-    return writes.map(({ revision, key, value }) => `${revision} ${key}=${value}`);
+    return writes
+      .filter(({ revision }) => !history.isSkipped(revision))
+      .map(({ revision, key, value }) => `${revision} ${key}=${value}`);
   }
 }
