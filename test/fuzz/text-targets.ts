@@ -81,7 +81,10 @@ const selectors: Target = {
   lengthMax: 64 << 10,
   run(input) {
     const text = input.toString();
-    if (input.length % 2 === 0) return void parseFieldSelector(text);
+    if (input.length % 2 === 0) {
+      parseFieldSelector(text);
+      return;
+    }
     const selector = parseLabelSelector(text);
     const labels = { a: 'b', e: 'f', i: '', n: '4' };
     assert.equal(matchesLabels(parseLabelSelector(formatSelector(selector)), labels), matchesLabels(selector, labels));
