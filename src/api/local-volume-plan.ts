@@ -108,7 +108,7 @@ export function withWishes(volume: PersistentVolume, claim: PersistentVolumeClai
   const isMadeForClaim = volume.metadata?.name === `pvc-${claim.metadata?.uid}`;
   const onDisk = isMadeForClaim ? [COPY_FROM, ...WISHES] : WISHES;
   // Folders on a file server have no copies.
-  const names = volume.spec?.local === undefined ? [] : onDisk;
+  const names = volume.spec?.nfs === undefined ? onDisk : [];
   const wanted: Readonly<Record<string, string>> = { ...wishes(claim, names), [VOLUME_CLAIM]: rememberClaim(claim) };
   if ([VOLUME_CLAIM, ...names].every((name) => annotationOf(volume, name) === wanted[name])) return volume;
   const others = Object.entries(volume.metadata?.annotations ?? {}).filter(([name]) => !names.includes(name));

@@ -79,7 +79,7 @@ export async function moveClaim(
 }
 
 /** Waits until the volume's board has its folder whole. @throws Error with the board's reason */
-export async function untilFilled(client: ApiClient, volume: PersistentVolume): Promise<void> {
+async function untilFilled(client: ApiClient, volume: PersistentVolume): Promise<void> {
   const [board = '', name = ''] = [homeOf(volume), volume.metadata?.name];
   while (!(await callBoard<boolean>(client, board, { name: 'has-folder', body: { volume: name } }))) {
     const node = await client.get(nodes, '', board);
