@@ -59,10 +59,7 @@ export async function apiUrl(files: BoardFiles): Promise<string> {
 }
 
 /** Runs with this control board's own keys, for commands that also use its files. All others take `withCluster`. */
-export async function asAdministrator(
-  files: BoardFiles,
-  run: (client: HttpApiClient) => Promise<unknown>,
-): Promise<void> {
+async function asAdministrator(files: BoardFiles, run: (client: HttpApiClient) => Promise<unknown>): Promise<void> {
   await withConfig(administratorConfig(files), 'token', run);
 }
 

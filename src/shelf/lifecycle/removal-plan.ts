@@ -1,8 +1,9 @@
 import { isConditionTrue } from '../../api/condition.ts';
 import { copyReportOf, copyTimeOf } from '../../api/copy-reports.ts';
 import { homeOf, isDiskLost, whyNotCopied } from '../../api/local-volume-plan.ts';
+import { boardsWith, recordOf } from '../../api/mirror-record.ts';
 import { controllerRefOf } from '../../api/object-facts.ts';
-import type { Pod } from '../../api/objects.ts';
+import type { PersistentVolume, Pod } from '../../api/objects.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
 import { copiesOf } from '../../api/volume-copies.ts';
 import type { ClaimObjects } from '../claims/claim-list.ts';
@@ -43,7 +44,7 @@ interface RemovalFacts extends ClaimObjects {
   readonly pods: readonly Pod[];
 }
 
-/** @throws Error when the store would lose its majority */
+/** @throws Error when the store would lose its majority, or a mirrored claim its only fresh copy */
 export function planRemoval(facts: RemovalFacts): RemovalPlan {
   const { board, isReplaced, members, nodes, volumes, pods } = facts;
   const node = nodes.find(({ metadata }) => metadata?.name === board);
@@ -76,6 +77,7 @@ export function planRemoval(facts: RemovalFacts): RemovalPlan {
     };
     lines.push(`Claim ${namespace}/${name} ${words[fate]}.`);
   }
+  lines.push(...volumes.flatMap((volume) => mirrorLine(volume, facts) ?? []));
   for (const { namespace, name } of copiesKept)
     lines.push(`The earlier copies of claim ${namespace}/${name} lie on ${board} and go with it: a new one is made.`);
   for (const { metadata } of volumes.filter((one) => homeOf(one) === board && one.status?.phase === 'Released'))
@@ -95,4 +97,21 @@ function storeLine({ board, members, isReplaced }: RemovalFacts): string {
   const spare = left.length - silent.length - (Math.floor(left.length / 2) + 1);
   const until = isReplaced ? ' until the new board has joined' : '';
   return `It leaves the store, which then has ${left.length} members${spare > 0 ? '' : ` and can lose none of them${until}`}.`;
+}
+
+function mirrorLine(volume: PersistentVolume, { board, nodes }: RemovalFacts): string | undefined {
+  const record = recordOf(volume);
+  const fresh = record === undefined ? [] : boardsWith(record, 'fresh');
+  if (!fresh.includes(board)) return undefined;
+  const claim = `${volume.spec?.claimRef?.namespace}/${volume.spec?.claimRef?.name}`;
+  const up = fresh.filter((name) =>
+    nodes.some((node) => node.metadata?.name === name && isConditionTrue(node, 'Ready')),
+  );
+  const others = up.filter((name) => name !== board);
+  if (others.length > 0) return `Mirrored claim ${claim} goes on with its copy on ${others.join(', ')}.`;
+  if (up.includes(board))
+    throw new Error(
+      `${board} has the only fresh copy of mirrored claim ${claim} that is up: wait until bramble claim list shows another`,
+    );
+  return `Mirrored claim ${claim} has no fresh copy on a board that is up: what ${board} alone has is LOST.`;
 }

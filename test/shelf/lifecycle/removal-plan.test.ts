@@ -40,3 +40,27 @@ void t.test('planRemoval() says what becomes of each claim', (t) => {
   t.same(fates('Unknown', false), ['from-copy', 'stay']);
   t.end();
 });
+
+void t.test('planRemoval() keeps the board that has the only fresh copy of a mirrored claim', (t) => {
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const nodes = ['c1', 'w2'].map((name): Node => ({ apiVersion: 'v1', kind: 'Node', metadata: { name }, status }));
+  const plan = (other: string): string => {
+    const copies = Object.entries({ c1: 'fresh', w2: other }).map(([board, state]) => ({
+      board,
+      disk: 'd',
+      path: '/d',
+      state,
+    }));
+    const annotations = {
+      'bramble/mirror': JSON.stringify({ epoch: 1, bytes: 1, wanted: 2, content: 'clean', copies }),
+    };
+    const spec = {
+      csi: { driver: 'mirrored.bramble', volumeHandle: 'v' },
+      claimRef: { namespace: 'home', name: 'db' },
+    };
+    return planRemoval({ ...NOTHING, nodes, volumes: [volumeOf({ name: 'v', annotations }, spec)] }).lines.join('\n');
+  };
+  t.match(plan('fresh'), /home\/db goes on with its copy on w2/);
+  t.throws(() => plan('stale'), /the only fresh copy of mirrored claim home\/db/);
+  t.end();
+});
