@@ -13,6 +13,20 @@ import { exec } from '../src/host/exec.ts';
 const WANTED = {
   bookworm: ['kubernetes-client'],
   trixie: ['kubectl', 'etcd-client', 'etcd-server', 'busybox-static'],
+  // HAProxy as boards have it, with the libraries that a host may lack, and nginx to compare with.
+  'bookworm-web': ['haproxy', 'nginx', 'liblua5.3-0', 'libopentracing-c-wrapper0', 'libopentracing1'],
+  'trixie-web': [
+    'haproxy',
+    'libc6',
+    'libcrypt1',
+    'libssl3t64',
+    'libstdc++6',
+    'libjemalloc2',
+    'liblua5.4-0',
+    'libpcre2-8-0',
+    'libopentracing-c-wrapper0t64',
+    'libopentracing1',
+  ],
 } as const;
 
 /** Debian 12 is bookworm, Debian 13 trixie. */
@@ -28,7 +42,7 @@ export function debianBin(suite: Suite): string {
   return join(CACHE, `${suite}-${WANTED[suite].join('-')}`, 'usr/bin');
 }
 
-/** Fetches what is missing (ten seconds, 41 MB). @throws Error without apt, or when Debian's mirror cannot be reached */
+/** Fetches what is missing (ten seconds, 55 MB). @throws Error without apt, or when Debian's mirror cannot be reached */
 export async function fetchDebianPrograms(): Promise<void> {
   const missing = (Object.keys(WANTED) as Suite[]).filter((suite) => !existsSync(debianBin(suite)));
   if (missing.length === 0) return;
@@ -60,12 +74,17 @@ export async function unpackedPackages(names: readonly string[]): Promise<string
   return tree;
 }
 
+function releaseOf(suite: Suite): string {
+  return suite.replace(/-.*/, '');
+}
+
 type Apt = (...argv: string[]) => Promise<unknown>;
 
 /** An apt with sources and lists of its own: neither this machine's releases nor its packages matter to it. */
 async function privateApt(work: string, suites: readonly Suite[]): Promise<Apt> {
   const mirror = process.env['BRAMBLE_DEBIAN_MIRROR'] ?? 'http://deb.debian.org/debian';
-  const sources = suites.map((suite) => `deb [signed-by=${KEYS} target=Packages] ${mirror} ${suite} main`);
+  const releases = [...new Set(suites.map(releaseOf))];
+  const sources = releases.map((release) => `deb [signed-by=${KEYS} target=Packages] ${mirror} ${release} main`);
   await mkdir(join(work, 'lists/partial'), { recursive: true });
   await writeFile(join(work, 'sources.list'), `${sources.join('\n')}\n`);
   const settings = {
@@ -91,12 +110,13 @@ async function fetchSuite(
   suite: Suite,
   { names, to }: { readonly names: readonly string[]; readonly to: string },
 ): Promise<void> {
-  await apt('download', '-qq', ...names.map((name) => `${name}/${suite}`));
+  await apt('download', '-qq', ...names.map((name) => `${name}/${releaseOf(suite)}`));
   const tree = join(work, suite);
   for (const file of (await readdir(work)).filter((name) => name.endsWith('.deb'))) {
     await exec(['dpkg-deb', '--extract', join(work, file), tree]);
     await rm(join(work, file));
   }
+  await mkdir(join(tree, 'usr/bin'), { recursive: true }); // a server may have nothing there
   // Whole or not there. Another test file may have been faster.
   await rename(tree, to).catch((error: unknown) => {
     if (!existsSync(to)) throw error;

@@ -83,7 +83,8 @@ const PURE = [
   'dashboard/{tiles,history/marks,history/day-record,server/gateway-rules}.ts',
   'network/{cni-config,masquerade-table,pod-routes}.ts',
   'network/load-balancer/{address-table,holder-plan}.ts',
-  'ingress/{haproxy-config,route-options,route-plan}.ts',
+  'ingress/{annotations,plan,reader}/*.ts',
+  'ingress/haproxy/{*-section,*-rules,haproxy-config,words}.ts',
   'network/dns/{cluster-zone,packet,reverse-name,service-record,wire}.ts',
 ];
 const PURE_EXCEPT = [

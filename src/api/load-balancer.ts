@@ -1,5 +1,5 @@
 import { conditionOf } from './condition.ts';
-import type { Service } from './objects.ts';
+import type { KubeObject, Service } from './objects.ts';
 
 /** The class of Services that ask for an address from this cluster's boards; those without a class get one too. */
 export const LOAD_BALANCER_CLASS = 'bramble/load-balancer';
@@ -35,11 +35,33 @@ export function assignedAddresses(service: Service): readonly string[] {
 /** Names under `.local` by which the home finds a Service, separated by commas; its own name unless set. */
 export const LOCAL_NAMES = 'bramble/local-names';
 
-/** Names of the Service in the home's network, each of one word before `.local`: more of them most devices do not look up. */
+/** Whether the name has one word before `.local`: most devices look no other up by multicast. */
+export function isLocalName(name: string): boolean {
+  return /^[a-z0-9][-a-z0-9]*\.local$/.test(name);
+}
+
+/** Names of the Service in the home's network. */
 export function localNames({ metadata }: Service): readonly string[] {
   const named = metadata?.annotations?.[LOCAL_NAMES]?.split(',') ?? [`${metadata?.name}.local`];
-  return named.map((name) => name.trim().toLowerCase()).filter((name) => /^[a-z0-9][-a-z0-9]*\.local$/.test(name));
+  return named.map((name) => name.trim().toLowerCase()).filter(isLocalName);
 }
 
 /** The Service by whose address the engines are reached. */
 export const INGRESS_SERVICE = { namespace: 'kube-system', name: 'bramble-ingress' } as const;
+
+/** Whether the Service leads to the engines, which have checked its names against those of other Services. */
+export function isEngineService({ metadata }: Service): boolean {
+  return metadata?.namespace === INGRESS_SERVICE.namespace && metadata.labels?.['app.kubernetes.io/name'] === INGRESS_SERVICE.name;
+}
+
+/** Ports at which the engine listens on its board; that Service leads to them from 80 and 443. */
+export const INGRESS_PORTS = { http: 10_080, https: 10_443 } as const;
+
+/** On an Ingress or a Service: other namespaces that may use its hosts, or lead to it by an ExternalName. `*` is all. */
+export const SHARE_WITH = 'bramble/share-with';
+
+/** Whether the object's annotation `bramble/share-with` names the namespace. */
+export function isSharedWith({ metadata }: KubeObject, namespace: string): boolean {
+  const named = metadata?.annotations?.[SHARE_WITH]?.split(',') ?? [];
+  return named.some((name) => name.trim() === namespace || name.trim() === '*');
+}

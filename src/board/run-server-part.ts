@@ -19,14 +19,15 @@ import { leadingClient } from '../client/leading-client.ts';
 import { runControllers } from '../controller/run-controllers.ts';
 import { runAnnouncer } from '../host/mdns.ts';
 import { createNetLinks } from '../host/net-links.ts';
-import { runIngress } from '../ingress/run-ingress.ts';
-import { runFloatingAddress } from '../network/floating-address.ts';
 import { publicKeyHash } from '../pki/pki.ts';
 import { systemClock } from '../process/clock.ts';
 import { collectProcessMetrics, MetricRegistry } from '../process/metrics.ts';
 import { pause } from '../process/pause.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { untilAborted } from '../process/until-aborted.ts';
+import { runFloatingAddress } from '../network/floating-address.ts';
+import { Haproxy } from '../ingress/haproxy/engine.ts';
+import { runIngress } from '../ingress/run-ingress.ts';
 import { runScheduler } from '../scheduler/run-scheduler.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
 import { API_PORT, type Board, serverIdentity } from './board.ts';
@@ -66,6 +67,8 @@ export async function runServerPart(board: Board, signal: AbortSignal): Promise<
 }
 
 async function serve(board: Board, keys: ControlKeys, member: StoreMember, signal: AbortSignal): Promise<void> {
+  // Pages are served from the last good configuration while the store has no majority.
+  await ingressEngine(board).resume(board.address, signal).catch((error: unknown) => board.log.warn('Ingresses wait for the API', { error }));
   await waitForVote(board, member, signal);
   const { apiAddress } = board.config;
   const names = serverIdentity(board);
@@ -272,14 +275,21 @@ async function networkSettings(board: Board, signal: AbortSignal): Promise<void>
   }
 }
 
+function ingressEngine({ files }: Board): Haproxy {
+  return new Haproxy({ savedFile: join(files.data, 'ingress.json') });
+}
+
 async function ingress(board: Board, identity: string, signal: AbortSignal): Promise<void> {
   const { config, address } = board;
+  const { name: nodeName, clusterDomain, clusterCidr, serviceCidr, apiAddress } = config;
+  const clusterRanges = [clusterCidr, serviceCidr, ...(apiAddress === undefined ? [] : [`${apiAddress}/32`])];
+  const engine = ingressEngine(board);
   const client = localClient(board, 'floating-address', userAgent('ingress'));
   const log = board.log.part('ingress');
   const clock = systemClock;
   const recorder = createEventRecorder({ component: 'bramble-ingress', host: config.name, client, clock, log });
   try {
-    await runIngress({ client, nodeName: config.name, identity, address, recorder, clock, log }, signal);
+    await runIngress({ client, nodeName, identity, address, clusterDomain, clusterRanges, engine, recorder, clock, log }, signal);
   } finally {
     client.close();
   }

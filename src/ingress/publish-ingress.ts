@@ -1,86 +1,96 @@
-import { LOCAL_NAMES, INGRESS_SERVICE } from '../api/load-balancer.ts';
+import { INGRESS_SERVICE } from '../api/load-balancer.ts';
 import type { EndpointSlice, Ingress, Node, Service } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { ingresses, services } from '../client/resources.ts';
-import { INGRESS_PORTS } from './haproxy-config.ts';
+import { publishSlice } from '../client/publish-slice.ts';
+import { endpointSlices, ingresses, services } from '../client/resources.ts';
+import type { Frontend } from './plan/route-plan.ts';
+
+/** The annotation of the engines' Service that records which namespace holds each host, as JSON. */
+export const HOST_HOLDERS = 'bramble/host-holders';
+
+/** The record of host holders; empty when it is missing or broken. */
+export function heldHosts(service: Service | undefined): Readonly<Record<string, string>> {
+  try {
+    return { ...(JSON.parse(service?.metadata?.annotations?.[HOST_HOLDERS] ?? '{}') as Record<string, string>) };
+  } catch {
+    return {};
+  }
+}
 
 /**
- * Without a selector: each board with an engine puts its own endpoint in. By the policy Local the address is where an engine is,
- * and that sees who asks.
+ * The Service that leads to a frontend. It has no selector: each board with an engine adds its own endpoint. By the policy Local
+ * its address is on such a board, and the engine sees who asks.
  */
-const SERVICE: Service = {
-  apiVersion: 'v1',
-  kind: 'Service',
-  metadata: { ...INGRESS_SERVICE, labels: { 'app.kubernetes.io/name': 'bramble-ingress' } },
-  spec: {
-    type: 'LoadBalancer',
-    externalTrafficPolicy: 'Local',
-    ports: [
-      { name: 'http', port: 80, protocol: 'TCP', targetPort: INGRESS_PORTS.http },
-      { name: 'https', port: 443, protocol: 'TCP', targetPort: INGRESS_PORTS.https },
-    ],
-  },
-};
+export function engineService(name: string, frontends: readonly Frontend[]): Service {
+  const ports = portsOf(frontends).map(({ name: portName, port, publicPort }) => ({ name: portName, port: publicPort, protocol: 'TCP' as const, targetPort: port }));
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { namespace: INGRESS_SERVICE.namespace, name, labels: { 'app.kubernetes.io/name': 'bramble-ingress' } },
+    spec: { type: 'LoadBalancer', externalTrafficPolicy: 'Local', ports },
+  };
+}
 
-/** Makes the Service when there is none; one that is there may have been changed on purpose. */
-export async function publishService(client: ApiClient, signal: AbortSignal): Promise<void> {
-  await client.create(services, SERVICE, { signal }).catch((error: unknown) => {
+/** Creates the Service unless another board was faster. */
+export async function createService(client: ApiClient, service: Service, signal: AbortSignal): Promise<void> {
+  await client.create(services, service, { signal }).catch((error: unknown) => {
     if (!isReason(error, 'AlreadyExists')) throw error;
   });
 }
 
-/** Writes the hosts under `.local` to the Service, so that the board with its address tells the home of them. */
-export async function publishNames(
-  client: ApiClient,
-  service: Service | undefined,
-  hosts: readonly string[],
-  signal: AbortSignal,
-): Promise<void> {
-  const names = hosts
-    .filter((host) => host.endsWith('.local'))
-    .toSorted()
-    .join();
-  if (service === undefined || service.metadata?.annotations?.[LOCAL_NAMES] === names) return;
-  const body = { metadata: { annotations: { [LOCAL_NAMES]: names } } };
-  await client.patch(services, INGRESS_SERVICE, { type: 'merge', body }, { signal });
+/** Writes the annotations that differ. */
+export async function annotateService(client: ApiClient, service: Service, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
+  const { namespace = '', name = '', annotations: found = {} } = service.metadata ?? {};
+  if (Object.entries(annotations).every(([key, value]) => found[key] === value)) return;
+  await client.patch(services, { namespace, name }, { type: 'merge', body: { metadata: { annotations } } }, { signal });
 }
 
-/** This board's engine behind the Service. It goes with its Node. */
-export function engineSlice(node: Node, address: string): EndpointSlice {
-  const { name = '', uid = '' } = node.metadata ?? {};
-  return {
+/** Puts this board's engine behind the Service. The slice goes with its Node. */
+export async function publishEngine(
+  client: ApiClient,
+  { service, frontends, node, address }: { service: string; frontends: readonly Frontend[]; node: Node; address: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const { name: nodeName = '', uid = '' } = node.metadata ?? {};
+  const { namespace } = INGRESS_SERVICE;
+  const name = `${service}-${nodeName}`;
+  const wanted: EndpointSlice = {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
     metadata: {
-      namespace: INGRESS_SERVICE.namespace,
-      name: `${INGRESS_SERVICE.name}-${name}`,
-      labels: {
-        'kubernetes.io/service-name': INGRESS_SERVICE.name,
-        'endpointslice.kubernetes.io/managed-by': 'bramble-ingress',
-      },
-      ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name, uid }],
+      namespace,
+      name,
+      labels: { 'kubernetes.io/service-name': service, 'endpointslice.kubernetes.io/managed-by': 'bramble-ingress' },
+      ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: nodeName, uid }],
     },
     addressType: 'IPv4',
-    endpoints: [
-      { addresses: [address], conditions: { ready: true, serving: true, terminating: false }, nodeName: name },
-    ],
-    ports: Object.entries(INGRESS_PORTS).map(([portName, port]) => ({ name: portName, port, protocol: 'TCP' })),
+    endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, nodeName }],
+    ports: portsOf(frontends).map(({ name: portName, port }) => ({ name: portName, port, protocol: 'TCP' })),
   };
+  const found = await client.get(endpointSlices, namespace, name, { signal, resourceVersion: '0' }).catch(() => undefined);
+  await publishSlice(client, wanted, found, signal);
 }
 
 /** Writes into the Ingress where it is reached, unless that is there. Whichever board is first does it for all. */
-export async function publishStatus(
-  client: ApiClient,
-  ingress: Ingress,
-  service: Service | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  const wanted = (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => (ip === undefined ? [] : [{ ip }]));
+export async function publishStatus(client: ApiClient, ingress: Ingress, service: Service | undefined, signal: AbortSignal): Promise<void> {
+  const wanted = addressesOf(service).map((ip) => ({ ip }));
   const found = (ingress.status?.loadBalancer?.ingress ?? []).map(({ ip }) => ({ ip }));
   if (JSON.stringify(wanted) === JSON.stringify(found)) return;
   const status = { loadBalancer: wanted.length === 0 ? {} : { ingress: wanted } };
   await client.update(ingresses, { ...ingress, status }, { subresource: 'status', signal }).catch((error: unknown) => {
-    if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) throw error; // heard of in a moment
+    if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) throw error; // the change causes another round
+  });
+}
+
+/** The addresses at which the home reaches the Service. */
+export function addressesOf(service: Service | undefined): string[] {
+  return (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+}
+
+function portsOf(frontends: readonly Frontend[]): { name: string; port: number; publicPort: number }[] {
+  return frontends.flatMap(({ ports }) => ports).map(({ port, publicPort, isTls }) => {
+    const scheme = isTls ? 'https' : 'http';
+    return { name: publicPort === (isTls ? 443 : 80) ? scheme : `${scheme}-${publicPort}`, port, publicPort };
   });
 }

@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import { createPrivateKey, createPublicKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
+import { encodeNameConstraints, NAME_CONSTRAINTS_OID } from './name-constraints.ts';
 import { type AltNames, type Authority, createKey, type ExtendedUsage, type IssueOptions } from './pki.ts';
 import type { SigningRequest, SignOptions, Subject } from './pki.ts';
 
@@ -17,8 +18,8 @@ const DAY_MS = 86_400_000;
 /** Certificates are valid from a little before now: boards without a clock of their own lag (upstream backdates the same). */
 const BACKDATE_MS = 5 * 60_000;
 
-/** A self-signed authority, valid ten years unless told otherwise. */
-export async function createAuthority(commonName: string, nowMs: number, days: number): Promise<Authority> {
+/** A self-signed authority, with name constraints if `domains` are given. */
+export async function createAuthority(commonName: string, nowMs: number, days: number, domains?: readonly string[]): Promise<Authority> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serial(),
@@ -28,7 +29,11 @@ export async function createAuthority(commonName: string, nowMs: number, days: n
     signingAlgorithm: ALGORITHM,
     keys: keys,
     extensions: [
-      new x509.BasicConstraintsExtension(true, undefined, true),
+      new x509.BasicConstraintsExtension(true, domains === undefined ? undefined : 0, true),
+      ...(domains === undefined ? [] : [
+        new x509.Extension(NAME_CONSTRAINTS_OID, true, new Uint8Array(encodeNameConstraints(domains))),
+        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      ]),
       new x509.KeyUsagesExtension(
         x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.digitalSignature | x509.KeyUsageFlags.cRLSign,
         true,

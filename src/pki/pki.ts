@@ -39,6 +39,11 @@ export async function createAuthority(commonName: string, nowMs: number, days = 
   return (await maker()).createAuthority(commonName, nowMs, days);
 }
 
+/** An authority for servers with names in these domains alone, valid ten years. It can sign no address and no other authority. */
+export async function createConstrainedAuthority(commonName: string, domains: readonly string[], nowMs: number): Promise<Authority> {
+  return (await maker()).createAuthority(commonName, nowMs, 3650, domains);
+}
+
 /** A signing request, PEM, for the key. */
 export async function createSigningRequest(keyPem: string, subject: Subject, altNames: AltNames = []): Promise<string> {
   return (await maker()).createSigningRequest(keyPem, subject, altNames);

@@ -174,32 +174,40 @@ export class AcmeClient {
         if (nonce !== '') this.#nonce = nonce;
         if ((response.statusCode ?? 500) < 400)
           resolve({ body: text, location: response.headers.location ?? '', nonce });
-        else reject(acmeError(response.statusCode ?? 500, text));
+        else reject(acmeError(response.statusCode ?? 500, text, this.#retryAfterMs(response.headers['retry-after'])));
       });
     });
     sent.on('error', reject);
     sent.end(body);
     return promise;
   }
-}
 
-/** What the authority says to a request that it does not take. */
-class AcmeError extends Error {
-  override readonly name = 'AcmeError';
-  readonly type: string;
-
-  constructor(type: string, message: string) {
-    super(message);
-    this.type = type;
+  /** The header has seconds or a date (RFC 9110 section 10.2.3). */
+  #retryAfterMs(text = ''): number {
+    return (/^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - this.#options.clock.nowMs()) || 0;
   }
 }
 
-function acmeError(status: number, text: string): AcmeError {
+/** The authority's refusal of a request. */
+export class AcmeError extends Error {
+  override readonly name = 'AcmeError';
+  readonly type: string;
+  /** Set when a rate limit was hit: how long the authority asks to wait, or 0. */
+  readonly limitedMs: number | undefined;
+
+  constructor(type: string, message: string, retryAfterMs: number) {
+    super(message);
+    this.type = type;
+    this.limitedMs = type === 'urn:ietf:params:acme:error:rateLimited' ? retryAfterMs : undefined;
+  }
+}
+
+function acmeError(status: number, text: string, retryAfterMs: number): AcmeError {
   try {
     const { type = '', detail = text } = JSON.parse(text) as { type?: string; detail?: string };
-    return new AcmeError(type, detail);
+    return new AcmeError(type, detail, retryAfterMs);
   } catch {
-    return new AcmeError('', `HTTP ${status}: ${text.slice(0, 200)}`);
+    return new AcmeError('', `HTTP ${status}: ${text.slice(0, 200)}`, retryAfterMs);
   }
 }
 

@@ -1,17 +1,18 @@
+import { keyPairIn } from '../../api/home-authority.ts';
 import type { Secret } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { runLeaderElection } from '../../client/leader-election.ts';
 import { secrets } from '../../client/resources.ts';
-import { backoffMs } from '../../process/backoff.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { createKey, createSigningRequest, readCertificate } from '../../pki/pki.ts';
 import { Doorbell } from '../../process/doorbell.ts';
-import { AcmeClient, type Challenge, thumbprintOf } from './acme-client.ts';
+import { AcmeClient, AcmeError, type Challenge, thumbprintOf } from './acme-client.ts';
 import type { AcmeSettings } from './acme-settings.ts';
 import { isDue, type PresentCertificate, type WantedCertificate } from './certificate-plan.ts';
-import { presentByDns } from './dns-hook.ts';
+import { DnsHook } from './dns-hook.ts';
+import { type Failure, FAILURES, type Failures, failuresIn, isResting, nextFailure, wishOf } from './order-failures.ts';
 
 export interface CertificateKeeperOptions {
   readonly client: ApiClient;
@@ -32,15 +33,8 @@ const MANAGED_BY = 'app.kubernetes.io/managed-by';
 const MANAGER = 'bramble-ingress';
 const LOOK_MS = 10 * 60_000;
 const SETTLE_MS = 2000;
-/** After 1, 4, 16 minutes and so on: Let's Encrypt takes five failures an hour for each host. */
-const RETRY_MS_MIN = 60_000;
-const RETRY_MS_MAX = 12 * 3_600_000;
-
-interface Failure {
-  readonly count: number;
-  readonly untilMs: number;
-  readonly why: string;
-}
+/** While a certificate is due, another board may fail or succeed at any time. */
+const DUE_LOOK_MS = 60_000;
 
 /**
  * Gets and renews certificates of public authorities, and keeps them in the Secrets that Ingresses name: any control board can, and
@@ -48,11 +42,13 @@ interface Failure {
  */
 export class CertificateKeeper {
   readonly #options: CertificateKeeperOptions;
-  readonly #failures = new Map<string, Failure>();
   readonly #changed = new Doorbell();
   #wanted: readonly WantedCertificate[] = [];
   #settings: AcmeSettings | undefined;
   #accountKey: string | undefined;
+  /** The account's record as last read, for the certificates that were due then. */
+  #failures: Failures = {};
+  #hasDue = false;
 
   constructor(options: CertificateKeeperOptions) {
     this.#options = options;
@@ -63,14 +59,13 @@ export class CertificateKeeper {
     const before = JSON.stringify([this.#wanted, this.#settings]);
     this.#wanted = wanted;
     this.#settings = settings;
-    if (JSON.stringify([wanted, settings]) === before) return;
-    this.#failures.clear();
-    this.#changed.ring();
+    if (JSON.stringify([wanted, settings]) !== before) this.#changed.ring();
   }
 
-  /** Why the Secret's certificate is not there yet; undefined when nothing went wrong. */
+  /** Why the last order for the Secret failed, on whichever board; undefined when nothing went wrong. */
   problemOf(secret: string): string | undefined {
-    return this.#failures.get(secret)?.why;
+    const wanted = this.#wanted.find((one) => one.secret === secret);
+    return wanted === undefined ? undefined : this.#failureOf(wanted)?.why;
   }
 
   /** What each page of a challenge says behind its token: the same for all of an account, so that every board can answer. */
@@ -81,7 +76,7 @@ export class CertificateKeeper {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     while (!signal.aborted) {
-      const ms = this.#failures.size > 0 ? RETRY_MS_MIN : LOOK_MS;
+      const ms = this.#hasDue ? DUE_LOOK_MS : LOOK_MS;
       await this.#changed.wait({ ms, settleMs: SETTLE_MS, clock }, signal);
       await this.#keep(signal).catch((error: unknown) => {
         if (!signal.aborted) log.warn('certificates are not looked after', { error });
@@ -103,20 +98,40 @@ export class CertificateKeeper {
     await runLeaderElection({ client, lease: LEASE, identity, clock, log, ...PATIENCE }, work, both);
   }
 
+  /** The certificates to order now. Reads the failures of all boards on the way. */
   async #due(signal: AbortSignal): Promise<readonly WantedCertificate[]> {
-    const all = await Promise.all(this.#wanted.map(async (one) => ((await this.#isDue(one, signal)) ? [one] : [])));
-    return all.flat();
+    const nowMs = this.#options.clock.nowMs();
+    const due: WantedCertificate[] = [];
+    for (const one of this.#wanted) if (isDue(one, presentIn(await this.#read(one.secret, signal)), nowMs)) due.push(one);
+    this.#hasDue = due.length > 0;
+    const recorded = due.length === 0 ? {} : failuresIn(await this.#read(`${ACCOUNT.namespace}/${ACCOUNT.name}`, signal));
+    const before = JSON.stringify(this.#failures);
+    this.#failures = Object.fromEntries(Object.entries(recorded).filter(([key]) => due.some(({ secret }) => secret === key)));
+    if (JSON.stringify(this.#failures) !== before) this.#options.onProblems();
+    return due.filter((one) => !isResting(this.#failureOf(one), nowMs));
   }
 
-  async #isDue(wanted: WantedCertificate, signal: AbortSignal): Promise<boolean> {
-    const { clock } = this.#options;
-    if (clock.monotonicMs() < (this.#failures.get(wanted.secret)?.untilMs ?? 0)) return false;
-    return isDue(wanted, presentIn(await this.#read(wanted.secret, signal)), clock.nowMs());
+  #failureOf(wanted: WantedCertificate): Failure | undefined {
+    const failure = this.#failures[wanted.secret];
+    return failure?.wish === wishOf(wanted, this.#settings) ? failure : undefined;
+  }
+
+  /** Only the holder of the Lease writes the record. */
+  async #record(secret: string, failure: Failure | undefined, signal: AbortSignal): Promise<void> {
+    const { [secret]: before, ...others } = this.#failures;
+    if (before === undefined && failure === undefined) return;
+    this.#failures = failure === undefined ? others : { ...others, [secret]: failure };
+    const { client } = this.#options;
+    const account = await client.get(secrets, ACCOUNT.namespace, ACCOUNT.name, { signal });
+    const annotations = { ...account.metadata?.annotations, [FAILURES]: JSON.stringify(this.#failures) };
+    await client.update(secrets, { ...account, metadata: { ...account.metadata, annotations } }, { signal });
   }
 
   async #obtain(wanted: WantedCertificate, settings: AcmeSettings, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
     const { secret, hosts } = wanted;
+    const hook = new DnsHook(settings.dnsHook, clock);
+    let failure: Failure | undefined;
     try {
       const accountKey = await this.#account(signal);
       const { directory, email, authority, dnsHook } = settings;
@@ -129,20 +144,21 @@ export class CertificateKeeper {
       });
       const key = await createKey();
       const request = await createSigningRequest(key, { commonName: '' }, hosts);
-      const byDns = async (challenge: Challenge): Promise<void> => presentByDns(dnsHook, challenge, clock, signal);
+      const byDns = async (challenge: Challenge): Promise<void> => hook.present(challenge, signal);
       const proof = dnsHook === '' ? { type: 'http-01' as const } : { type: 'dns-01' as const, present: byDns };
       const chain = await acme.order(hosts, request, proof, signal);
       await this.#write(secret, { chain, key }, signal);
-      this.#failures.delete(secret);
       log.info('certificate obtained', { secret, hosts });
     } catch (error) {
       signal.throwIfAborted();
-      const count = (this.#failures.get(secret)?.count ?? 0) + 1;
-      const untilMs = clock.monotonicMs() + backoffMs(count, RETRY_MS_MIN, RETRY_MS_MAX, 4);
       const why = error instanceof Error ? error.message : String(error);
-      this.#failures.set(secret, { count, untilMs, why });
+      const limitedMs = error instanceof AcmeError ? error.limitedMs : undefined;
+      failure = nextFailure(this.#failureOf(wanted), { wish: wishOf(wanted, settings), why, limitedMs }, clock.nowMs());
       log.warn('no certificate', { secret, hosts, error });
+    } finally {
+      await hook.cleanUp(signal);
     }
+    await this.#record(secret, failure, signal);
     this.#options.onProblems();
   }
 
@@ -190,9 +206,7 @@ function presentIn(secret: Secret | undefined): PresentCertificate | undefined {
   if (secret === undefined) return undefined;
   const isOurs = secret.metadata?.labels?.[MANAGED_BY] === MANAGER;
   try {
-    const { altNames, ...dates } = readCertificate(
-      Buffer.from(secret.data?.['tls.crt'] ?? '', 'base64').toString('utf8'),
-    );
+    const { altNames, ...dates } = readCertificate(keyPairIn(secret).certPem);
     return { hosts: altNames, ...dates, isOurs };
   } catch {
     return isOurs ? undefined : { hosts: [], notBeforeMs: 0, notAfterMs: 0, isOurs };

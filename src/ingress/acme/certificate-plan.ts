@@ -1,12 +1,12 @@
-import type { Ingress } from '../../api/objects.ts';
-import type { RoutePlan } from '../route-plan.ts';
+import { HOME_DOMAINS } from '../../api/home-authority.ts';
+import { isInDomains } from '../../pki/name-constraints.ts';
+import type { RoutePlan } from '../plan/route-plan.ts';
 
-/** One certificate that an Ingress asks for by the name of a Secret. */
+/** One certificate that is asked for by the name of a Secret. */
 export interface WantedCertificate {
   /** `namespace/name` of the Secret. */
   readonly secret: string;
   readonly hosts: readonly string[];
-  readonly ingress: Ingress;
 }
 
 /** What the Secret has now. */
@@ -18,26 +18,12 @@ export interface PresentCertificate {
   readonly isOurs: boolean;
 }
 
-/** Names that no public authority signs: of the home, or of one word. */
-const PRIVATE = /^[^.]*$|\.(local|localhost|lan|home|internal|home\.arpa|test|example)$/;
-
-/** The certificates that Ingresses want for names that the world can know. */
+/** The certificates that are wanted for names that the world can know. */
 export function wantedCertificates({ certificates }: RoutePlan): readonly WantedCertificate[] {
-  const found = new Map<string, { hosts: string[]; ingress: Ingress }>();
-  for (const { secret, host, ingress } of certificates) {
-    if (secret === '' || isOthers(ingress)) continue;
-    const one = found.get(secret) ?? { hosts: [], ingress };
-    if (!one.hosts.includes(host)) one.hosts.push(host);
-    found.set(secret, one);
-  }
-  return [...found]
-    .map(([secret, one]) => ({ secret, ...one }))
-    .filter(({ hosts }) => hosts.every((host) => !PRIVATE.test(host)));
-}
-
-/** cert-manager, asked for by its annotations, sees to the Secret itself. */
-function isOthers({ metadata }: Ingress): boolean {
-  return Object.keys(metadata?.annotations ?? {}).some((name) => name.startsWith('cert-manager.io/'));
+  const isPublic = (host: string): boolean => host.includes('.') && !isInDomains(host, [...HOME_DOMAINS, 'localhost']);
+  const asked = certificates.filter(({ secret, host, mayBeOrdered }) => secret !== '' && host !== '' && mayBeOrdered);
+  return Array.from(Map.groupBy(asked, ({ secret }) => secret), ([secret, own]) => ({ secret, hosts: [...new Set(own.map(({ host }) => host))] }))
+    .filter(({ hosts }) => hosts.every(isPublic));
 }
 
 /** Whether to ask for a new one: there is none, it is for other hosts, or its last third has begun. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t, { type Test } from 'tap';
-import type { Ingress, Secret } from '../../../src/api/objects.ts';
+import type { Secret } from '../../../src/api/objects.ts';
 import { secrets } from '../../../src/client/resources.ts';
 import { systemClock, type Clock } from '../../../src/process/clock.ts';
 import { silentLog } from '../../../src/process/log.ts';
@@ -17,7 +17,6 @@ import { type Authority, startPebble } from './pebble.ts';
 
 /** Nobody waits for a minute here. */
 const clock: Clock = { ...systemClock, sleepMs: async (ms, signal) => systemClock.sleepMs(Math.min(ms, 20), signal) };
-const ingress: Ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'a' } };
 
 interface World {
   readonly client: FakeApiClient;
@@ -44,7 +43,7 @@ async function open(t: Test, authority: Authority): Promise<World> {
     async keep(secret, host, settings = {}) {
       heard = Promise.withResolvers<void>();
       const own = { email: 'me@home', directory: authority.url('/directory'), dnsHook: '', authority: authority.root };
-      keeper.want([{ secret, hosts: [host], ingress }], { ...own, ...settings });
+      keeper.want([{ secret, hosts: [host] }], { ...own, ...settings });
       await heard.promise;
     },
   };

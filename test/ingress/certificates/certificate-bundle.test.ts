@@ -1,7 +1,7 @@
 import t from 'tap';
-import type { Secret } from '../../src/api/objects.ts';
-import { createAuthority, issue } from '../../src/pki/pki.ts';
-import { bundleOf } from '../../src/ingress/certificate-bundle.ts';
+import type { Secret } from '../../../src/api/objects.ts';
+import { createAuthority, issue } from '../../../src/pki/pki.ts';
+import { bundleOf } from '../../../src/ingress/certificates/certificate-bundle.ts';
 
 const nowMs = Date.UTC(2026, 0, 1);
 const authority = await createAuthority('Home', nowMs);
@@ -20,7 +20,7 @@ function secret(certificates: string, key: string): Secret {
 }
 
 void t.test('bundleOf() gives certificate, chain and key, and nothing that stands between them', (t) => {
-  const bundle = bundleOf(secret(`# from my router\n${leaf.certPem}\n\n${authority.certPem}`, leaf.keyPem)) ?? '';
+  const bundle = bundleOf(secret(`# from my router\n${leaf.certPem}\n\n${authority.certPem}`, leaf.keyPem))?.pem ?? '';
   t.same(
     Array.from(bundle.matchAll(/-----BEGIN ([A-Z ]+)-----/g), ([, what]) => what),
     ['CERTIFICATE', 'CERTIFICATE', 'PRIVATE KEY'],

@@ -1,0 +1,108 @@
+import { textHash } from '../../api/text-hash.ts';
+import { encodedPattern, escapeRegex } from '../plan/path-text.ts';
+import type { Backend, Cors, Filters, HeaderChange, Rewrite, Route } from '../plan/route-plan.ts';
+import { addUserList, identityRules, sourceRules } from './guard-rules.ts';
+import { answer, type ConfigFiles, formatted, formatText, has, IS, pathRegex, quoted } from './words.ts';
+
+const NO_BACKEND: Backend = { weight: 1, servers: [], protocol: 'http' };
+const PROTOCOL_OPTIONS = {
+  http: '',
+  https: ' ssl verify none',
+  h2c: ' proto h2',
+  h2: ' ssl verify none alpn h2',
+} as const;
+
+/** The section that serves one backend of a route. */
+export function backendName({ id }: Route, index: number): string {
+  return `${id}.${index}`;
+}
+
+/** Adds a section for each backend of the route, with the route's filters, and the sections that its guards need. */
+export function addBackends(config: ConfigFiles, route: Route, address: string): void {
+  const { id, filters, backends } = route;
+  if (filters.isClosed === true)
+    return config.section(`backend ${backendName(route, 0)}`, [
+      answer(503, 'This page is closed: its guard cannot be followed. An Event of the cluster says why.'),
+    ]);
+  if (filters.passwords !== undefined) addUserList(config, id, filters.passwords);
+  if (filters.login !== undefined) config.section(`backend ${id}.login`, serverLines(filters.login.backend, {}));
+  for (const [index, backend] of (backends.length === 0 ? [NO_BACKEND] : backends).entries()) {
+    const { redirectsToHttps = false, cors, rewrite, redirect, timeoutMs } = filters;
+    config.section(`backend ${backendName(route, index)}`, [
+      ...(redirectsToHttps ? [`http-request redirect scheme https code 308 if !${IS.https} !${IS.challenge}`] : []),
+      ...sourceRules(config, filters),
+      ...(cors === undefined ? [] : corsRules(config, cors)),
+      ...identityRules(config, id, filters, address),
+      ...(rewrite === undefined ? [] : rewriteRules(rewrite)),
+      ...(redirect === undefined ? [] : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
+      ...[filters, backend].flatMap(({ requestHeaders = [], responseHeaders = [] }) => [
+        ...requestHeaders.map((change) => headerRule('http-request', change)),
+        ...responseHeaders.map((change) => headerRule('http-after-response', change)),
+      ]),
+      ...(timeoutMs === undefined ? [] : [`timeout server ${timeoutMs}ms`]),
+      ...serverLines(backend, filters),
+    ]);
+  }
+}
+
+function headerRule(phase: string, change: HeaderChange): string {
+  if (change.action === 'remove') return `${phase} del-header ${quoted(change.name)}`;
+  return `${phase} ${change.action}-header ${quoted(change.name)} ${formatted(change.value)}`;
+}
+
+/** The pattern meets the path with its reserved characters still encoded, so that `%2F` arrives; failing that, the decoded one. */
+function rewriteRules({ pattern, target, dropsQuery = false }: Rewrite): string[] {
+  const regex = pathRegex(encodedPattern(pattern), '.*');
+  const text = formatText(target).replaceAll(/\$(\d)/g, String.raw`\$1`);
+  const query = `http-request set-pathq ${quoted(`%[pathq]${text.includes('?') ? '&' : '?'}%[var(txn.query)]`)}`;
+  return [
+    'http-request set-var(txn.query) query',
+    `http-request set-var(txn.tidy) path if !${has('tidy')}`,
+    `http-request set-var(txn.tidy) var(txn.encoded) if !{ var(txn.tidy) -m reg -- ${regex} }`,
+    'http-request set-pathq %[var(txn.tidy)]',
+    `http-request replace-pathq ${regex} ${quoted(`/${text}`)}`,
+    String.raw`http-request replace-pathq '^//+(.*)' '/\1'`,
+    // `/files(.*)` to `/static/$1` makes `/static/../x` of `/files../x`.
+    `${answer(400, 'The path cannot be read.')} if { path -m reg -i ${quoted(String.raw`(/|%2f|%5c|\\)(\.|%2e){2}($|/|;|%2f|%5c|%3b|\\)`)} }`,
+    ...(dropsQuery ? [] : [`${query} if { var(txn.query) -m len gt 0 }`]),
+  ];
+}
+
+function corsRules(config: ConfigFiles, cors: Cors): string[] {
+  const { origins, methods, headers, exposedHeaders, allowsCredentials, maxAgeSeconds } = cors;
+  const isAny = origins.includes('*');
+  const patterns = isAny ? ['.'] : origins.map((origin) => `^${escapeRegex(origin).replace(String.raw`\*`, '[-.a-z0-9]+')}$`);
+  const set = (name: string, value: string): string =>
+    `http-after-response set-header Access-Control-${name} ${value} if ${has('origin')}`;
+  const orAsked = (value: string, variable: string): string => (value === '*' ? `%[var(txn.${variable})]` : formatted([value]));
+  return [
+    `http-request set-var(txn.origin) req.fhdr(origin) if { req.fhdr(origin) -m reg -i -f ${config.list(patterns)} }`,
+    'http-request set-var(txn.asked_method) req.fhdr(access-control-request-method)',
+    'http-request set-var(txn.asked_headers) req.fhdr(access-control-request-headers)',
+    `http-request return status 204 if METH_OPTIONS ${has('asked_method')}`,
+    // `*` is not mirrored: with credentials, that would let every site read a user's pages.
+    set('Allow-Origin', isAny ? "'*'" : '%[var(txn.origin)]'),
+    ...(isAny ? [] : ['http-after-response add-header Vary Origin']),
+    ...(allowsCredentials ? [set('Allow-Credentials', 'true')] : []),
+    ...(methods === '' ? [] : [set('Allow-Methods', orAsked(methods, 'asked_method'))]),
+    ...(headers === '' ? [] : [set('Allow-Headers', orAsked(headers, 'asked_headers'))]),
+    ...(exposedHeaders === '' ? [] : [set('Expose-Headers', formatted([exposedHeaders]))]),
+    set('Max-Age', String(maxAgeSeconds)),
+  ];
+}
+
+/** Servers are addresses and are not checked: one that is dead costs its own requests, and nothing at the start. */
+function serverLines(backend: Backend, { affinity, redirect }: Filters): string[] {
+  const { servers, protocol, serverName, statusWithoutServers = 503 } = backend;
+  if (redirect !== undefined) return [];
+  if (servers.length === 0) return [answer(statusWithoutServers, 'The Service behind this page has no pods.')];
+  const hasName = serverName !== undefined && (protocol === 'https' || protocol === 'h2');
+  const options = `${PROTOCOL_OPTIONS[protocol]}${hasName ? ' sni var(txn.server_name)' : ''}`;
+  const attributes = affinity?.attributes.map((attribute) => ` attr ${quoted(attribute)}`).join('');
+  const cookie = (server: string): string => (affinity === undefined ? '' : ` cookie ${textHash(server).toString(36)}`);
+  return [
+    ...(hasName ? [`http-request set-var-fmt(txn.server_name) ${formatted(serverName)}`] : []),
+    ...(affinity === undefined ? [] : [`cookie ${quoted(affinity.cookie)} insert indirect nocache httponly${attributes}`]),
+    ...servers.map((server, index) => `server s${index} ${server}${options}${cookie(server)}`),
+  ];
+}
