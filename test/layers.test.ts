@@ -42,7 +42,7 @@ const LAYERS: Record<string, readonly string[]> = {
   kubelet: [...ON_BOARD, 'protobuf'],
   proxy: [...ON_BOARD, 'nft'],
   network: [...ON_BOARD, 'nft'],
-  ingress: [...ON_BOARD, 'pki'],
+  ingress: [...ON_BOARD, 'pki', 'settings'],
   provisioner: ON_BOARD,
   mirror: ON_BOARD,
   health: ON_BOARD,

@@ -41,7 +41,10 @@ export function endText(notAfterMs: number, nowMs: number): string {
 
 /** The Secret that keeps this authority. */
 export function homeAuthoritySecret({ certPem, keyPem }: { certPem: string; keyPem: string }): Secret {
-  const data = { 'tls.crt': Buffer.from(certPem).toString('base64'), 'tls.key': Buffer.from(keyPem).toString('base64') };
+  const data = {
+    'tls.crt': Buffer.from(certPem).toString('base64'),
+    'tls.key': Buffer.from(keyPem).toString('base64'),
+  };
   return { apiVersion: 'v1', kind: 'Secret', metadata: HOME_AUTHORITY, type: 'kubernetes.io/tls', data };
 }
 

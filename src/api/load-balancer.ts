@@ -1,5 +1,5 @@
 import { conditionOf } from './condition.ts';
-import type { KubeObject, Service } from './objects.ts';
+import type { KubeObject, Node, Service } from './objects.ts';
 
 /** The class of Services that ask for an address from this cluster's boards; those without a class get one too. */
 export const LOAD_BALANCER_CLASS = 'bramble/load-balancer';
@@ -46,12 +46,34 @@ export function localNames({ metadata }: Service): readonly string[] {
   return named.map((name) => name.trim().toLowerCase()).filter(isLocalName);
 }
 
+/**
+ * The Service that has each name. Boards' names are nobody's. The engines' names go first, since the engines leave out those of
+ * older Services; then the oldest Service has a name.
+ */
+export function nameHolders(services: readonly Service[], nodes: readonly Node[]): ReadonlyMap<string, Service> {
+  const place = (service: Service): string => {
+    const { creationTimestamp, namespace, name } = service.metadata ?? {};
+    return `${Number(!isEngineService(service))} ${creationTimestamp} ${namespace}/${name}`;
+  };
+  const youngestFirst = services
+    .filter((service) => assignedAddresses(service).length > 0)
+    .toSorted((a, b) => (place(a) < place(b) ? 1 : -1));
+  const holders = new Map(
+    youngestFirst.flatMap((service) => localNames(service).map((name) => [name, service] as const)),
+  );
+  for (const { metadata } of nodes) holders.delete(`${metadata?.name}.local`);
+  return holders;
+}
+
 /** The Service by whose address the engines are reached. */
 export const INGRESS_SERVICE = { namespace: 'kube-system', name: 'bramble-ingress' } as const;
 
 /** Whether the Service leads to the engines, which have checked its names against those of other Services. */
 export function isEngineService({ metadata }: Service): boolean {
-  return metadata?.namespace === INGRESS_SERVICE.namespace && metadata.labels?.['app.kubernetes.io/name'] === INGRESS_SERVICE.name;
+  return (
+    metadata?.namespace === INGRESS_SERVICE.namespace &&
+    metadata.labels?.['app.kubernetes.io/name'] === INGRESS_SERVICE.name
+  );
 }
 
 /** Ports at which the engine listens on its board; that Service leads to them from 80 and 443. */

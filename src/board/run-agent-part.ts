@@ -64,6 +64,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
     serviceCidrs: informers.of(serviceCidrs),
     clusterCidr: config.clusterCidr,
     serviceCidr: config.serviceCidr,
+    apiAddress: config.apiAddress,
     clock,
   };
   const channel = new GrpcChannel({ url: RUNTIME, connectTimeoutMs: RUNTIME_CONNECT_MS });

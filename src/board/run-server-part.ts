@@ -68,7 +68,9 @@ export async function runServerPart(board: Board, signal: AbortSignal): Promise<
 
 async function serve(board: Board, keys: ControlKeys, member: StoreMember, signal: AbortSignal): Promise<void> {
   // Pages are served from the last good configuration while the store has no majority.
-  await ingressEngine(board).resume(board.address, signal).catch((error: unknown) => board.log.warn('Ingresses wait for the API', { error }));
+  await ingressEngine(board)
+    .resume(board.address, signal)
+    .catch((error: unknown) => board.log.warn('Ingresses wait for the API', { error }));
   await waitForVote(board, member, signal);
   const { apiAddress } = board.config;
   const names = serverIdentity(board);
@@ -289,7 +291,10 @@ async function ingress(board: Board, identity: string, signal: AbortSignal): Pro
   const clock = systemClock;
   const recorder = createEventRecorder({ component: 'bramble-ingress', host: config.name, client, clock, log });
   try {
-    await runIngress({ client, nodeName, identity, address, clusterDomain, clusterRanges, engine, recorder, clock, log }, signal);
+    await runIngress(
+      { client, nodeName, identity, address, clusterDomain, clusterRanges, engine, recorder, clock, log },
+      signal,
+    );
   } finally {
     client.close();
   }

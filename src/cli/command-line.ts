@@ -11,6 +11,7 @@ import { registerEncryptionCommands } from './encryption-commands.ts';
 import { registerDrainCommands } from './drain-command.ts';
 import { registerFlashCommand } from './flash-command.ts';
 import { registerHardwareCommand } from './hardware-command.ts';
+import { registerHomeAuthorityCommands } from './home-authority-commands.ts';
 import { registerImageCommand } from './image-command.ts';
 import { registerPageCommands } from './page-commands.ts';
 import { registerRackCommands } from './rack-commands.ts';
@@ -52,6 +53,7 @@ export function commandLine(): Command {
   registerRemoveCommands(program);
   registerNotifyCommand(program);
   registerEncryptionCommands(program);
+  registerHomeAuthorityCommands(program);
   registerDrainCommands(program);
   registerTwinCommands(program);
   registerRackCommands(program);

@@ -23,7 +23,12 @@ export function heldHosts(service: Service | undefined): Readonly<Record<string,
  * its address is on such a board, and the engine sees who asks.
  */
 export function engineService(name: string, frontends: readonly Frontend[]): Service {
-  const ports = portsOf(frontends).map(({ name: portName, port, publicPort }) => ({ name: portName, port: publicPort, protocol: 'TCP' as const, targetPort: port }));
+  const ports = portsOf(frontends).map(({ name: portName, port, publicPort }) => ({
+    name: portName,
+    port: publicPort,
+    protocol: 'TCP' as const,
+    targetPort: port,
+  }));
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -40,7 +45,12 @@ export async function createService(client: ApiClient, service: Service, signal:
 }
 
 /** Writes the annotations that differ. */
-export async function annotateService(client: ApiClient, service: Service, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
+export async function annotateService(
+  client: ApiClient,
+  service: Service,
+  annotations: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<void> {
   const { namespace = '', name = '', annotations: found = {} } = service.metadata ?? {};
   if (Object.entries(annotations).every(([key, value]) => found[key] === value)) return;
   await client.patch(services, { namespace, name }, { type: 'merge', body: { metadata: { annotations } } }, { signal });
@@ -49,7 +59,12 @@ export async function annotateService(client: ApiClient, service: Service, annot
 /** Puts this board's engine behind the Service. The slice goes with its Node. */
 export async function publishEngine(
   client: ApiClient,
-  { service, frontends, node, address }: { service: string; frontends: readonly Frontend[]; node: Node; address: string },
+  {
+    service,
+    frontends,
+    node,
+    address,
+  }: { service: string; frontends: readonly Frontend[]; node: Node; address: string },
   signal: AbortSignal,
 ): Promise<void> {
   const { name: nodeName = '', uid = '' } = node.metadata ?? {};
@@ -68,12 +83,19 @@ export async function publishEngine(
     endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, nodeName }],
     ports: portsOf(frontends).map(({ name: portName, port }) => ({ name: portName, port, protocol: 'TCP' })),
   };
-  const found = await client.get(endpointSlices, namespace, name, { signal, resourceVersion: '0' }).catch(() => undefined);
+  const found = await client
+    .get(endpointSlices, namespace, name, { signal, resourceVersion: '0' })
+    .catch(() => undefined);
   await publishSlice(client, wanted, found, signal);
 }
 
 /** Writes into the Ingress where it is reached, unless that is there. Whichever board is first does it for all. */
-export async function publishStatus(client: ApiClient, ingress: Ingress, service: Service | undefined, signal: AbortSignal): Promise<void> {
+export async function publishStatus(
+  client: ApiClient,
+  ingress: Ingress,
+  service: Service | undefined,
+  signal: AbortSignal,
+): Promise<void> {
   const wanted = addressesOf(service).map((ip) => ({ ip }));
   const found = (ingress.status?.loadBalancer?.ingress ?? []).map(({ ip }) => ({ ip }));
   if (JSON.stringify(wanted) === JSON.stringify(found)) return;
@@ -89,8 +111,10 @@ export function addressesOf(service: Service | undefined): string[] {
 }
 
 function portsOf(frontends: readonly Frontend[]): { name: string; port: number; publicPort: number }[] {
-  return frontends.flatMap(({ ports }) => ports).map(({ port, publicPort, isTls }) => {
-    const scheme = isTls ? 'https' : 'http';
-    return { name: publicPort === (isTls ? 443 : 80) ? scheme : `${scheme}-${publicPort}`, port, publicPort };
-  });
+  return frontends
+    .flatMap(({ ports }) => ports)
+    .map(({ port, publicPort, isTls }) => {
+      const scheme = isTls ? 'https' : 'http';
+      return { name: publicPort === (isTls ? 443 : 80) ? scheme : `${scheme}-${publicPort}`, port, publicPort };
+    });
 }

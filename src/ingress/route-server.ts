@@ -4,6 +4,7 @@ import type { Ingress, Service } from '../api/objects.ts';
 import { LastingEvents } from '../client/lasting-events.ts';
 import type { Doorbell } from '../process/doorbell.ts';
 import { runTogether } from '../process/run-together.ts';
+import { clusterSetting } from '../settings/cluster-settings.ts';
 import { readAcmeSettings } from './acme/acme-settings.ts';
 import { CertificateKeeper } from './acme/certificate-keeper.ts';
 import { wantedCertificates } from './acme/certificate-plan.ts';
@@ -15,7 +16,16 @@ import { Admission } from './haproxy/admission.ts';
 import { planLocalNames } from './plan/local-names.ts';
 import { ownerOf, type Problem, type RoutePlan } from './plan/route-plan.ts';
 import { readSources } from './plan/sources.ts';
-import { addressesOf, annotateService, createService, engineService, heldHosts, HOST_HOLDERS, publishEngine, publishStatus } from './publish-ingress.ts';
+import {
+  addressesOf,
+  annotateService,
+  createService,
+  engineService,
+  heldHosts,
+  HOST_HOLDERS,
+  publishEngine,
+  publishStatus,
+} from './publish-ingress.ts';
 import { type IngressPlan, planIngresses } from './reader/plan-ingresses.ts';
 import type { IngressOptions } from './run-ingress.ts';
 
@@ -78,7 +88,10 @@ export class RouteServer {
   /** Gives after how long to look again, changed or not. */
   async #sync(signal: AbortSignal): Promise<number> {
     const own = this.#sources.ingresses();
-    const plan = await this.#caches.planWith((cluster) => planIngresses(own, cluster, heldHosts(this.#service())), signal);
+    const plan = await this.#caches.planWith(
+      (cluster) => planIngresses(own, cluster, heldHosts(this.#service())),
+      signal,
+    );
     this.#tell('plan', plan.problems);
     const offered = await this.#certificates(plan, signal);
     this.#tell('certificates', offered.problems);
@@ -94,7 +107,9 @@ export class RouteServer {
 
   async #certificates(plan: RoutePlan, signal: AbortSignal): Promise<OfferedCertificates> {
     const { client, clock } = this.#options;
-    const secret = this.#caches.secret(HOME_AUTHORITY.namespace, HOME_AUTHORITY.name) ?? (await createHomeAuthority(client, clock.nowMs(), signal));
+    const secret =
+      this.#caches.secret(HOME_AUTHORITY.namespace, HOME_AUTHORITY.name) ??
+      (await createHomeAuthority(client, clock.nowMs(), signal));
     if (this.#authority?.isIn(secret) !== true) this.#authority = new HomeAuthority(secret, clock);
     return offerCertificates(plan, {
       authority: this.#authority,
@@ -114,8 +129,12 @@ export class RouteServer {
     const wanted = acme === undefined ? [] : wantedCertificates(plan);
     this.#keeper.want(wanted, acme);
     const thumbprint = wanted.length === 0 ? undefined : await this.#keeper.thumbprint(signal);
-    const trustedProxies = readSources(settings['trustedProxies'] ?? '').ranges;
-    const { files, problems } = await this.#admission.admit(plan, { address, certificates, thumbprint, trustedProxies }, signal);
+    const trustedProxies = readSources(clusterSetting(settings, 'trustedProxies').join()).ranges;
+    const { files, problems } = await this.#admission.admit(
+      plan,
+      { address, certificates, thumbprint, trustedProxies },
+      signal,
+    );
     this.#tell('engine', problems);
     const text = JSON.stringify([...files]);
     if (text === this.#served) return;
@@ -124,20 +143,35 @@ export class RouteServer {
     log.info('serving routes', { routes: plan.routes.length, refused: problems.length });
   }
 
-  async #publish(own: readonly Ingress[], plan: IngressPlan, notes: readonly CertificateNote[], signal: AbortSignal): Promise<void> {
+  async #publish(
+    own: readonly Ingress[],
+    plan: IngressPlan,
+    notes: readonly CertificateNote[],
+    signal: AbortSignal,
+  ): Promise<void> {
     const { client, nodeName, address, clock } = this.#options;
     const [service, { frontends }] = [this.#service(), plan];
     // A Service that is there may have been changed on purpose.
     if (service === undefined) return createService(client, engineService(INGRESS_SERVICE.name, frontends), signal);
     const node = this.#caches.nodes.lister.get('', nodeName);
-    if (node !== undefined) await publishEngine(client, { service: INGRESS_SERVICE.name, frontends, node, address }, signal);
+    if (node !== undefined)
+      await publishEngine(client, { service: INGRESS_SERVICE.name, frontends, node, address }, signal);
     const wanted = [...new Set(plan.routes.map(({ host }) => host))].flatMap((host) => {
       const holder = plan.holders.holderOf(host);
-      return holder === undefined ? [] : { host, owner: ingressOwner(holder), since: holder.metadata?.creationTimestamp ?? '' };
+      return holder === undefined
+        ? []
+        : { host, owner: ingressOwner(holder), since: holder.metadata?.creationTimestamp ?? '' };
     });
-    const { names, problems } = planLocalNames(wanted, service, { services: this.#caches.services.lister.list(), nodes: this.#caches.nodes.lister.list() });
+    const { names, problems } = planLocalNames(wanted, service, {
+      services: this.#caches.services.lister.list(),
+      nodes: this.#caches.nodes.lister.list(),
+    });
     this.#tell('address', [...problems, ...this.#unreached(own, service)]);
-    const annotations = { [LOCAL_NAMES]: names.join(), [HOST_HOLDERS]: JSON.stringify(plan.holders.record()), [CERTIFICATE_NOTES]: JSON.stringify(notes.slice(0, NOTES_MAX)) };
+    const annotations = {
+      [LOCAL_NAMES]: names.join(),
+      [HOST_HOLDERS]: JSON.stringify(plan.holders.record()),
+      [CERTIFICATE_NOTES]: JSON.stringify(notes.slice(0, NOTES_MAX)),
+    };
     const noted = { text: JSON.stringify([service.metadata?.uid, annotations]), atMs: clock.monotonicMs() };
     const isNoted = noted.text === this.#noted.text && noted.atMs - this.#noted.atMs < AGAIN_MS / 2;
     // Statuses go on whatever becomes of the annotations, and of each other.
@@ -157,7 +191,12 @@ export class RouteServer {
   }
 
   #tell(topic: string, problems: readonly Problem[]): void {
-    const facts = problems.map(({ owner, reason, message }) => ({ about: owner, type: 'Warning' as const, reason, message: message.slice(0, MESSAGE_LENGTH_MAX) }));
+    const facts = problems.map(({ owner, reason, message }) => ({
+      about: owner,
+      type: 'Warning' as const,
+      reason,
+      message: message.slice(0, MESSAGE_LENGTH_MAX),
+    }));
     this.#told.say(topic, facts);
   }
 }

@@ -35,7 +35,8 @@ export async function runIngress(options: IngressOptions, signal: AbortSignal): 
   const serve = async (stop: AbortSignal): Promise<void> => {
     await Promise.all([all.synced(stop), classes.synced(stop)]);
     // A saved configuration may hold routes that were deleted while the board was off.
-    while (!stop.aborted && own().length === 0 && !engine.hasSaved) await changed.wait({ ms: LOOK_MS, settleMs: 0, clock }, stop);
+    while (!stop.aborted && own().length === 0 && !engine.hasSaved)
+      await changed.wait({ ms: LOOK_MS, settleMs: 0, clock }, stop);
     if (stop.aborted) return;
     const { RouteServer } = await import('./route-server.ts');
     await new RouteServer(options, { ingresses: own }, changed).run(stop);

@@ -19,7 +19,12 @@ const DAY_MS = 86_400_000;
 const BACKDATE_MS = 5 * 60_000;
 
 /** A self-signed authority, with name constraints if `domains` are given. */
-export async function createAuthority(commonName: string, nowMs: number, days: number, domains?: readonly string[]): Promise<Authority> {
+export async function createAuthority(
+  commonName: string,
+  nowMs: number,
+  days: number,
+  domains?: readonly string[],
+): Promise<Authority> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serial(),
@@ -30,10 +35,12 @@ export async function createAuthority(commonName: string, nowMs: number, days: n
     keys: keys,
     extensions: [
       new x509.BasicConstraintsExtension(true, domains === undefined ? undefined : 0, true),
-      ...(domains === undefined ? [] : [
-        new x509.Extension(NAME_CONSTRAINTS_OID, true, new Uint8Array(encodeNameConstraints(domains))),
-        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      ]),
+      ...(domains === undefined
+        ? []
+        : [
+            new x509.Extension(NAME_CONSTRAINTS_OID, true, new Uint8Array(encodeNameConstraints(domains))),
+            new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+          ]),
       new x509.KeyUsagesExtension(
         x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.digitalSignature | x509.KeyUsageFlags.cRLSign,
         true,

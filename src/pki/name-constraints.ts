@@ -4,7 +4,14 @@ import { X509Certificate } from 'node:crypto';
 
 export const NAME_CONSTRAINTS_OID = '2.5.29.30';
 const OID_BYTES = Buffer.from('551d1e', 'hex');
-const TAG = { sequence: 0x30, extensions: 0xa3, permitted: 0xa0, excluded: 0xa1, dnsName: 0x82, address: 0x87 } as const;
+const TAG = {
+  sequence: 0x30,
+  extensions: 0xa3,
+  permitted: 0xa0,
+  excluded: 0xa1,
+  dnsName: 0x82,
+  address: 0x87,
+} as const;
 
 interface Element {
   readonly tag: number;
@@ -15,8 +22,14 @@ interface Element {
 export function encodeNameConstraints(domains: readonly string[]): Buffer {
   const subtree = (tag: number, name: Buffer): Buffer => encode(TAG.sequence, [encode(tag, [name])]);
   return encode(TAG.sequence, [
-    encode(TAG.permitted, domains.map((domain) => subtree(TAG.dnsName, Buffer.from(domain)))),
-    encode(TAG.excluded, [8, 32].map((bytes) => subtree(TAG.address, Buffer.alloc(bytes)))),
+    encode(
+      TAG.permitted,
+      domains.map((domain) => subtree(TAG.dnsName, Buffer.from(domain))),
+    ),
+    encode(
+      TAG.excluded,
+      [8, 32].map((bytes) => subtree(TAG.address, Buffer.alloc(bytes))),
+    ),
   ]);
 }
 
@@ -24,9 +37,13 @@ export function encodeNameConstraints(domains: readonly string[]): Buffer {
 export function permittedDomains(certPem: string): readonly string[] | undefined {
   const [certificate] = decode(new X509Certificate(certPem).raw);
   const wrapper = within(within(certificate)[0]).find(({ tag }) => tag === TAG.extensions);
-  const fields = within(within(wrapper)[0]).map(within).find(([oid]) => oid?.content.equals(OID_BYTES));
+  const fields = within(within(wrapper)[0])
+    .map(within)
+    .find(([oid]) => oid?.content.equals(OID_BYTES));
   const permitted = within(within(fields?.at(-1))[0]).find(({ tag }) => tag === TAG.permitted);
-  const names = within(permitted).flatMap(within).filter(({ tag }) => tag === TAG.dnsName);
+  const names = within(permitted)
+    .flatMap(within)
+    .filter(({ tag }) => tag === TAG.dnsName);
   return names.length === 0 ? undefined : names.map(({ content }) => content.toString('latin1'));
 }
 
@@ -48,7 +65,7 @@ function within(element: Element | undefined): Element[] {
 
 function decode(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes.readUInt8(at + 1);
     const more = first < 0x80 ? 0 : first - 0x80;
     const start = at + 2 + more;

@@ -40,7 +40,11 @@ export async function createAuthority(commonName: string, nowMs: number, days = 
 }
 
 /** An authority for servers with names in these domains alone, valid ten years. It can sign no address and no other authority. */
-export async function createConstrainedAuthority(commonName: string, domains: readonly string[], nowMs: number): Promise<Authority> {
+export async function createConstrainedAuthority(
+  commonName: string,
+  domains: readonly string[],
+  nowMs: number,
+): Promise<Authority> {
   return (await maker()).createAuthority(commonName, nowMs, 3650, domains);
 }
 

@@ -33,6 +33,8 @@ export interface ProxyContext extends Here {
   readonly family: Family;
   /** Addresses of this node's own pods; those of all where nodes have none of their own. */
   readonly podCidr: string;
+  /** Whether one of a Service's externalIPs belongs to somebody else. None does unless set. */
+  readonly isRefused?: (service: Service, address: string) => boolean;
 }
 
 /** One Service's part of the table, and its ways in. */
@@ -122,7 +124,7 @@ class PortRules {
       this.#put(SET.clusterIps, address, null);
       this.#open(address, isInternalLocal ? local : cluster, isInternalLocal);
     }
-    const external = externalAddresses(this.#service, this.#context.family);
+    const external = externalAddresses(this.#service, this.#context);
     const nodePort = this.#port.nodePort ?? 0;
     if (external.length === 0 && nodePort === 0) return;
     const isLocal = spec?.externalTrafficPolicy === 'Local';
@@ -259,11 +261,13 @@ function clusterAddresses({ spec }: Service, family: Family): string[] {
   return all.filter((address) => isOfFamily(address, family));
 }
 
-function externalAddresses({ spec, status }: Service, family: Family): string[] {
+function externalAddresses(service: Service, { family, isRefused }: ProxyContext): string[] {
+  const { spec, status } = service;
+  const own = (spec?.externalIPs ?? []).filter((address) => isRefused?.(service, address) !== true);
   const ingress = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
     ip === undefined || ipMode === 'Proxy' ? [] : [ip],
   );
-  return [...new Set([...(spec?.externalIPs ?? []), ...ingress])].filter((address) => isOfFamily(address, family));
+  return [...new Set([...own, ...ingress])].filter((address) => isOfFamily(address, family));
 }
 
 /** Texts that are no address or prefix are left out, too: a single one would make nft refuse the table of all Services. */

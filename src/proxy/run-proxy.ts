@@ -5,6 +5,7 @@ import { createConntrack, makeRoomForFlows, type Conntrack } from '../host/connt
 import type { Log } from '../process/log.ts';
 import { createNft, type Nft } from '../host/nft.ts';
 import { runTogether } from '../process/run-together.ts';
+import { guardExternalIps } from './external-ips.ts';
 import { runHealthServer, runMetricsServer } from './health-server.ts';
 import { Proxier } from './proxier.ts';
 import { ProxyMetrics } from './proxy-metrics.ts';
@@ -26,6 +27,8 @@ export interface ProxyOptions {
   readonly clusterCidr: string;
   /** Addresses of Services, as `10.96.0.0/12`, beside those that ServiceCIDRs name; unused ones are dropped. */
   readonly serviceCidr?: string;
+  /** The API's floating address, which no Service may take by its externalIPs. */
+  readonly apiAddress?: string | undefined;
   /** Told when another program has flushed rules, or seems to have: tables of others may be gone too. */
   readonly onRulesLost?: () => void;
   /** Told each time the whole table is in place, the first time included. */
@@ -60,7 +63,8 @@ export async function runProxy(options: ProxyOptions, signal: AbortSignal): Prom
     // The first table must hold every Service: one with half of them would cut off the other half.
     await Promise.all([services.synced(signal), endpointSlices.synced(signal), nodes.synced(signal)]);
     const health = new ServiceHealthServers(nodeAddresses, () => metrics.isHealthy(clock.nowMs()), log);
-    const context = contextOf(options, node());
+    const guard = guardExternalIps(options);
+    const context = { ...contextOf(options, node()), isRefused: guard.isRefused };
     const outside = { nft, conntrack, metrics, health, clock };
     const proxier = new Proxier({ ...options, ...outside, context, services: services.lister });
     const onRanges = (): void =>
@@ -71,8 +75,10 @@ export async function runProxy(options: ProxyOptions, signal: AbortSignal): Prom
       services.onChange((before, now) => proxier.onService(before, now)),
       endpointSlices.onChange((before, now) => proxier.onSlice(before, now)),
       nodes.onChange((_, now) => {
-        if (now?.metadata?.name === nodeName) proxier.onNode(contextOf(options, now));
+        if (now?.metadata?.name === nodeName)
+          proxier.onNode({ ...contextOf(options, now), isRefused: guard.isRefused });
       }),
+      ...guard.watch((service) => proxier.onService(undefined, service)),
     ];
     await runTogether([proxier, health], signal).finally(() => stops.forEach((stop) => stop()));
   };

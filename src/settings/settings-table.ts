@@ -75,6 +75,13 @@ export const SETTINGS = {
     default: {},
     about: 'Resolvers for domains that your own does not know, as `{ fritz.box: 192.168.178.1 }`.',
   },
+  trustedProxies: {
+    scope: 'cluster',
+    type: is.listOf(is.NETWORK),
+    default: [],
+    about:
+      'Proxies and tunnels in front of Ingresses, whose `X-Forwarded-For` and `X-Forwarded-Proto` are believed. One machine is `ADDRESS/32`.',
+  },
   acmeEmail: {
     scope: 'cluster',
     type: is.EMAIL,

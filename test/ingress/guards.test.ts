@@ -42,17 +42,33 @@ for (const version of VERSIONS) {
             ingress({ name: `guard-${i}`, host: `${i}.test`, path: '/admin', annotations }),
           ]),
           ingress({ name: 'beside', host: 'snippet.test' }),
-          ingress({ name: 'snippet', host: 'snippet.test', path: '/x', annotations: { 'server-snippet': 'location /admin { deny all; }' } }),
-          ingress({ name: 'headers', host: 'headers.test', annotations: { 'configuration-snippet': 'more_set_headers "A: deny;b"; # deny' } }),
+          ingress({
+            name: 'snippet',
+            host: 'snippet.test',
+            path: '/x',
+            annotations: { 'server-snippet': 'location /admin { deny all; }' },
+          }),
+          ingress({
+            name: 'headers',
+            host: 'headers.test',
+            annotations: { 'configuration-snippet': 'more_set_headers "A: deny;b"; # deny' },
+          }),
         ],
         [users, secret('users', { auth: 'ada:{PLAIN}x' }, 'other')],
       );
       for (const [i, annotations] of UNFOLLOWABLE.entries())
-        t.same([await rig.say(`${i}.test`, '/admin/'), await rig.say(`${i}.test`, '/')], ['503', 'a /'], JSON.stringify(annotations));
+        t.same(
+          [await rig.say(`${i}.test`, '/admin/'), await rig.say(`${i}.test`, '/')],
+          ['503', 'a /'],
+          JSON.stringify(annotations),
+        );
       t.equal(await rig.say('snippet.test', '/admin'), '503', 'a server-snippet speaks for its whole host');
       t.equal(await rig.say('headers.test', '/'), 'a /', 'a snippet that refuses nobody closes nothing');
       const closed = [...UNFOLLOWABLE.keys().map((i) => `guard-${i}`), 'beside', 'snippet'];
-      t.same(reasonsOf(problems), [...closed.map((name) => `${name} AnnotationNotSupported`), 'headers AnnotationIgnored'].toSorted());
+      t.same(
+        reasonsOf(problems),
+        [...closed.map((name) => `${name} AnnotationNotSupported`), 'headers AnnotationIgnored'].toSorted(),
+      );
     });
 
     await t.test('no spelling of path or host passes a list of sources', async (t) => {
@@ -67,12 +83,30 @@ for (const version of VERSIONS) {
         ingress({ host: 'deny.test', annotations: { 'denylist-source-range': '127.0.0.9' } }),
         ingress({}),
       ]);
-      const spellings = ['/admin', '//admin/', '/%61dmin/', '/./admin/', '/x/../admin/', '/x/%2e%2E/admin', '/admin%2fx', '/ADMIN/', '/admin;x/', '/;x/admin', '/admin\\x', '/admin/%0a', '/b%c3%bccher', '/setup.php', 'http://list.test/admin'];
+      const spellings = [
+        '/admin',
+        '//admin/',
+        '/%61dmin/',
+        '/./admin/',
+        '/x/../admin/',
+        '/x/%2e%2E/admin',
+        '/admin%2fx',
+        '/ADMIN/',
+        '/admin;x/',
+        '/;x/admin',
+        '/admin\\x',
+        '/admin/%0a',
+        '/b%c3%bccher',
+        '/setup.php',
+        'http://list.test/admin',
+      ];
       for (const path of spellings) t.equal(await rig.say('list.test', path), '403', path);
       for (const path of ['/x/..;/admin', '/x\\..\\admin', '/../admin', '/admin%00', '/%zz', '/files../admin'])
         t.equal(await rig.say('list.test', path), '400', path);
-      for (const host of ['LIST.test', 'list.test.', 'list.test.:80']) t.equal(await rig.say(host, '/admin'), '403', host);
-      for (const host of ['list.test, x', 'list.test..', 'x@list.test']) t.equal(await rig.say(host, '/admin'), '400', host);
+      for (const host of ['LIST.test', 'list.test.', 'list.test.:80'])
+        t.equal(await rig.say(host, '/admin'), '403', host);
+      for (const host of ['list.test, x', 'list.test..', 'x@list.test'])
+        t.equal(await rig.say(host, '/admin'), '400', host);
       t.equal(await rig.say('list.test', '/admin/../x%20y?q=/../'), 'a /x%20y?q=/../', 'the app sees no dot segments');
       t.equal(await rig.say('list.test', '/a%2Fb//c'), 'a /a%2Fb//c', 'all else arrives as it was sent');
       t.equal(await rig.say('list.test', '/admin', { from: '127.0.0.9' }), 'b /admin');
@@ -92,20 +126,35 @@ for (const version of VERSIONS) {
         [users, secret('map', { bcrypt: '{PLAIN}another\n' })],
       );
       t.same(problems, []);
-      const as = async (host: string, user: string, password: string): Promise<number> => (await rig.get(host, '/', { headers: basic(user, password) })).status;
+      const as = async (host: string, user: string, password: string): Promise<number> =>
+        (await rig.get(host, '/', { headers: basic(user, password) })).status;
       for (const [line, password] of HTPASSWD) {
         const [user = ''] = line.split(':');
         const statuses = [];
-        for (const tried of [`x${password}`, password, password, '']) statuses.push(await as('vault.test', user, tried));
+        for (const tried of [`x${password}`, password, password, ''])
+          statuses.push(await as('vault.test', user, tried));
         t.same(statuses, [401, 200, 200, 401], user);
       }
-      t.match(await rig.get('vault.test', '/'), { status: 401, headers: { 'www-authenticate': String.raw`Basic realm="The \"vault\""` } });
+      t.match(await rig.get('vault.test', '/'), {
+        status: 401,
+        headers: { 'www-authenticate': String.raw`Basic realm="The \"vault\""` },
+      });
       t.equal(await as('vault.test', 'nobody', 'secret'), 401);
       t.same([await as('map.test', 'bcrypt', 'secret'), await as('map.test', 'bcrypt', 'another')], [401, 200]);
       const { echo } = await rig.get('vault.test', '/', { headers: basic('sha', 'secret') });
       t.same([echo?.app, echo?.headers.authorization], ['a', undefined], 'the app does not get the password');
-      t.same([await rig.say('any.test', '/', { from: '127.0.0.9' }), await rig.say('any.test', '/'), await as('any.test', 'sha', 'secret')], ['a /', '401', 200]);
-      t.same([await rig.say('all.test', '/', { from: '127.0.0.9' }), await as('all.test', 'sha', 'secret')], ['401', 403]);
+      t.same(
+        [
+          await rig.say('any.test', '/', { from: '127.0.0.9' }),
+          await rig.say('any.test', '/'),
+          await as('any.test', 'sha', 'secret'),
+        ],
+        ['a /', '401', 200],
+      );
+      t.same(
+        [await rig.say('all.test', '/', { from: '127.0.0.9' }), await as('all.test', 'sha', 'secret')],
+        ['401', 403],
+      );
     });
 
     await t.test('a login service decides about each request', async (t) => {
@@ -117,7 +166,9 @@ for (const version of VERSIONS) {
           const status = Number(/s=(\d+)/.exec(headers.cookie ?? '')?.[1] ?? 401);
           if (status === 0) return void response.destroy();
           const cookies = [`one=${'1'.repeat(4000)}`, 'two=2'];
-          response.writeHead(status, { 'remote-user': 'ada', 'set-cookie': cookies, 'www-authenticate': 'Bearer' }).end('secret');
+          response
+            .writeHead(status, { 'remote-user': 'ada', 'set-cookie': cookies, 'www-authenticate': 'Bearer' })
+            .end('secret');
         }),
       );
       const login = {
@@ -133,21 +184,55 @@ for (const version of VERSIONS) {
         ingress({ host: 'loop.test', annotations: { 'auth-url': 'http://$host/auth' } }),
       ]);
       t.same(problems, []);
-      t.equal(await rig.say('app.test', '/a?b=1&c', { method: 'POST' }), '302 https://auth.test?rm=POST&rd=http://app.test%2Fa%3Fb%3D1%26c');
+      t.equal(
+        await rig.say('app.test', '/a?b=1&c', { method: 'POST' }),
+        '302 https://auth.test?rm=POST&rd=http://app.test%2Fa%3Fb%3D1%26c',
+      );
       t.has(asked[0], {
         method: 'GET',
         url: '/verify?h=app.test',
-        headers: { 'x-original-url': 'http://app.test/a?b=1&c', 'x-original-method': 'POST', 'x-forwarded-for': '127.0.0.1', 'x-forwarded-host': 'app.test' },
+        headers: {
+          'x-original-url': 'http://app.test/a?b=1&c',
+          'x-original-method': 'POST',
+          'x-forwarded-for': '127.0.0.1',
+          'x-forwarded-host': 'app.test',
+        },
       });
-      const forged = { 'remote-user': 'root', remote_user: 'root', 'remote-groups': 'admins', 'x-original-url': 'http://open.test/' };
-      const { echo, headers } = await rig.get('app.test', '/', { headers: { cookie: `big=${'x'.repeat(20_000)}; s=200`, ...forged } });
-      t.same(Object.entries(echo?.headers ?? {}).filter(([name]) => name.startsWith('remote')), [['remote-user', 'ada']]);
-      t.same(headers['set-cookie']?.map(({ length }) => length), [4004, 5]);
+      const forged = {
+        'remote-user': 'root',
+        remote_user: 'root',
+        'remote-groups': 'admins',
+        'x-original-url': 'http://open.test/',
+      };
+      const { echo, headers } = await rig.get('app.test', '/', {
+        headers: { cookie: `big=${'x'.repeat(20_000)}; s=200`, ...forged },
+      });
+      t.same(
+        Object.entries(echo?.headers ?? {}).filter(([name]) => name.startsWith('remote')),
+        [['remote-user', 'ada']],
+      );
+      t.same(
+        headers['set-cookie']?.map(({ length }) => length),
+        [4004, 5],
+      );
       t.has(asked[1], { headers: { 'x-original-url': 'http://app.test/' } });
       t.match(await rig.get('api.test', '/'), { status: 401, headers: { 'www-authenticate': 'Bearer' } });
-      for (const [status, wanted] of [[204, 'a /'], [403, '403'], [302, '503'], [500, '503'], [0, '503']] as const)
-        t.equal(await rig.say('api.test', '/', { headers: { cookie: `s=${status}` } }), wanted, `the service says ${status}`);
-      t.same([await rig.say('self.test', '/'), await rig.say('self.test', '/', { headers: { cookie: 's=200' } })], ['401', 'a /']);
+      for (const [status, wanted] of [
+        [204, 'a /'],
+        [403, '403'],
+        [302, '503'],
+        [500, '503'],
+        [0, '503'],
+      ] as const)
+        t.equal(
+          await rig.say('api.test', '/', { headers: { cookie: `s=${status}` } }),
+          wanted,
+          `the service says ${status}`,
+        );
+      t.same(
+        [await rig.say('self.test', '/'), await rig.say('self.test', '/', { headers: { cookie: 's=200' } })],
+        ['401', 'a /'],
+      );
       t.equal(await rig.say('loop.test', '/'), '503', 'a service behind its own login');
     });
   });

@@ -6,7 +6,7 @@ import { rfc3339 } from '../../api/time.ts';
 import { type EventRecorder, referenceTo } from '../../client/event-recorder.ts';
 import { createInformer, type Lister } from '../../client/informer.ts';
 import { LastingEvents } from '../../client/lasting-events.ts';
-import { configMaps, nodes, services } from '../../client/resources.ts';
+import { configMaps, nodes, serviceCidrs, services } from '../../client/resources.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { parsePool, type AddressPool } from '../../api/address-pool.ts';
@@ -19,6 +19,7 @@ import {
   splitKey,
 } from '../controller.ts';
 import { type AddressPlan, isOurs, planAddress, wishOf } from './load-balancer-plan.ts';
+import { conflictWarnings, mayConflict } from './service-warnings.ts';
 import { OwnWrites } from '../own-writes.ts';
 
 /** What the controller needs to know of the home's network. */
@@ -60,7 +61,12 @@ export function createLoadBalancerController(surroundings: AddressSurroundings):
       name: 'load-balancer',
       context,
       workers: 1, // one at a time: two must not find the same address free
-      needs: [context.informers.of(services), context.informers.of(nodes), settings],
+      needs: [
+        context.informers.of(services),
+        context.informers.of(nodes),
+        context.informers.of(serviceCidrs),
+        settings,
+      ],
       connect: (queue) => {
         const informer = context.informers.of(services);
         queueEach(informer, queue);
@@ -108,6 +114,7 @@ class ServiceAddresses {
     if (waitMs !== undefined) return queue.addAfter(key, waitMs);
     const { namespace, name } = splitKey(key);
     const service = this.#context.informers.of(services).lister.get(namespace, name);
+    this.#warnOfConflicts(key, service, queue);
     if (service === undefined || isDeleting(service) || !isOurs(service)) return this.#waiting.say(key, []);
     const [current] = assignedAddresses(service);
     const hasOthers = current === undefined && (service.status?.loadBalancer?.ingress ?? []).length > 0;
@@ -124,6 +131,21 @@ class ServiceAddresses {
     const about = referenceTo(service, 'v1', 'Service');
     this.#waiting.say(key, [{ about, type: 'Warning', reason, message: `No address: ${why}` }]);
     queue.addAfter(key, 'addresses' in plan ? LOOK_AGAIN_MS : SAY_AGAIN_MS);
+  }
+
+  #warnOfConflicts(key: string, service: Service | undefined, queue: WorkQueue): void {
+    if (service === undefined || !mayConflict(service)) return this.#waiting.say(`conflicts ${key}`, []);
+    const { informers } = this.#context;
+    const ranges = [
+      ...informers
+        .of(serviceCidrs)
+        .lister.list()
+        .flatMap(({ spec }) => spec?.cidrs ?? []),
+      ...Array.from(this.#surroundings.apiNames, (address) => `${address}/32`),
+    ];
+    const owners = { ranges, nodes: informers.of(nodes).lister.list(), services: informers.of(services).lister.list() };
+    this.#waiting.say(`conflicts ${key}`, conflictWarnings(service, owners));
+    queue.addAfter(key, SAY_AGAIN_MS);
   }
 
   #plan(service: Service): AddressPlan {

@@ -102,11 +102,15 @@ export class CertificateKeeper {
   async #due(signal: AbortSignal): Promise<readonly WantedCertificate[]> {
     const nowMs = this.#options.clock.nowMs();
     const due: WantedCertificate[] = [];
-    for (const one of this.#wanted) if (isDue(one, presentIn(await this.#read(one.secret, signal)), nowMs)) due.push(one);
+    for (const one of this.#wanted)
+      if (isDue(one, presentIn(await this.#read(one.secret, signal)), nowMs)) due.push(one);
     this.#hasDue = due.length > 0;
-    const recorded = due.length === 0 ? {} : failuresIn(await this.#read(`${ACCOUNT.namespace}/${ACCOUNT.name}`, signal));
+    const recorded =
+      due.length === 0 ? {} : failuresIn(await this.#read(`${ACCOUNT.namespace}/${ACCOUNT.name}`, signal));
     const before = JSON.stringify(this.#failures);
-    this.#failures = Object.fromEntries(Object.entries(recorded).filter(([key]) => due.some(({ secret }) => secret === key)));
+    this.#failures = Object.fromEntries(
+      Object.entries(recorded).filter(([key]) => due.some(({ secret }) => secret === key)),
+    );
     if (JSON.stringify(this.#failures) !== before) this.#options.onProblems();
     return due.filter((one) => !isResting(this.#failureOf(one), nowMs));
   }

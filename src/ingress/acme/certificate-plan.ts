@@ -22,8 +22,10 @@ export interface PresentCertificate {
 export function wantedCertificates({ certificates }: RoutePlan): readonly WantedCertificate[] {
   const isPublic = (host: string): boolean => host.includes('.') && !isInDomains(host, [...HOME_DOMAINS, 'localhost']);
   const asked = certificates.filter(({ secret, host, mayBeOrdered }) => secret !== '' && host !== '' && mayBeOrdered);
-  return Array.from(Map.groupBy(asked, ({ secret }) => secret), ([secret, own]) => ({ secret, hosts: [...new Set(own.map(({ host }) => host))] }))
-    .filter(({ hosts }) => hosts.every(isPublic));
+  return Array.from(
+    Map.groupBy(asked, ({ secret }) => secret),
+    ([secret, own]) => ({ secret, hosts: [...new Set(own.map(({ host }) => host))] }),
+  ).filter(({ hosts }) => hosts.every(isPublic));
 }
 
 /** Whether to ask for a new one: there is none, it is for other hosts, or its last third has begun. */

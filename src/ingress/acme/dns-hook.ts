@@ -30,7 +30,8 @@ export class DnsHook {
 
   /** Has every record removed that was asked for. A program without `/cleanup` is no fault. */
   async cleanUp(signal: AbortSignal): Promise<void> {
-    for (const challenge of this.#written.splice(0)) await this.#call('cleanup', challenge, signal).catch(() => undefined);
+    for (const challenge of this.#written.splice(0))
+      await this.#call('cleanup', challenge, signal).catch(() => undefined);
   }
 
   async #call(step: string, { host, value }: Challenge, signal: AbortSignal): Promise<void> {
@@ -40,13 +41,17 @@ export class DnsHook {
     const place = `${url.origin}${url.pathname.replace(/\/$/, '')}/${step}`;
     const response = await fetch(place + url.search, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', ...(user === ':' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` }) },
+      headers: {
+        'content-type': 'application/json',
+        ...(user === ':' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` }),
+      },
       body: JSON.stringify({ fqdn: `_acme-challenge.${host}.`, value }),
       signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS)]),
     }).catch((error: unknown) => {
       throw new Error(`the DNS hook at ${url.origin} does not answer`, { cause: error });
     });
     await response.body?.cancel();
-    if (!response.ok) throw new Error(`the DNS hook at ${url.origin} did not write the record of ${host}: HTTP ${response.status}`);
+    if (!response.ok)
+      throw new Error(`the DNS hook at ${url.origin} did not write the record of ${host}: HTTP ${response.status}`);
   }
 }

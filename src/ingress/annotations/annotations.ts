@@ -65,7 +65,10 @@ export class Annotations {
 
   /** The items between commas or line ends. */
   list(name: FollowedName, form: RegExp): string[] | undefined {
-    const items = this.text(name, /^/)?.split(/[,\n]/).map((item) => item.trim()).filter((item) => item !== '');
+    const items = this.text(name, /^/)
+      ?.split(/[,\n]/)
+      .map((item) => item.trim())
+      .filter((item) => item !== '');
     const wrong = items?.find((item) => !form.test(item));
     return wrong === undefined ? items : this.reject(name, `"${wrong.slice(0, SHOWN_LENGTH_MAX)}" is not understood`);
   }

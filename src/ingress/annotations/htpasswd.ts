@@ -13,7 +13,10 @@ const SHA1_BYTES = 20;
 export function readHtpasswd(text: string): { users: User[]; faults: string[] } {
   const users = new Map<string, User>();
   const faults: string[] = [];
-  for (const [index, line] of text.split('\n').map((one) => one.replace(/\r$/, '')).entries()) {
+  for (const [index, line] of text
+    .split('\n')
+    .map((one) => one.replace(/\r$/, ''))
+    .entries()) {
     if (line.trim() === '' || line.startsWith('#')) continue;
     const [, name, hash = ''] = /^([^:\p{Cc}]{1,255}):([^:]*)/u.exec(line) ?? [];
     const read = name === undefined ? 'is not NAME:HASH' : readHash(hash.startsWith('{PLAIN}') ? hash : hash.trim());
@@ -41,7 +44,10 @@ function readHash(text: string): Omit<User, 'name'> | string {
 function apr1Digest(digits: string): string {
   const digest = Buffer.alloc(16);
   for (const [group, places] of APR1_ORDER.entries()) {
-    const value = Array.from(digits.slice(group * 4, group * 4 + 4)).reduceRight((sum, digit) => sum * 64 + CRYPT_DIGITS.indexOf(digit), 0);
+    const value = Array.from(digits.slice(group * 4, group * 4 + 4)).reduceRight(
+      (sum, digit) => sum * 64 + CRYPT_DIGITS.indexOf(digit),
+      0,
+    );
     for (const [index, place] of places.toReversed().entries()) digest[place] = (value >> (8 * index)) & 255;
   }
   return digest.toString('hex');

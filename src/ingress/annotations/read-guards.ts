@@ -22,7 +22,8 @@ const OWN_HOST = /^\$(host|server_name|http_host|best_http_host)$/;
 
 /** Reads the annotations that refuse clients. Each that cannot be followed lands in `annotations.unmet`. */
 export function readGuards(annotations: Annotations, context: GuardContext): Filters {
-  const allowedSources = sources(annotations, 'allowlist-source-range') ?? sources(annotations, 'whitelist-source-range');
+  const allowedSources =
+    sources(annotations, 'allowlist-source-range') ?? sources(annotations, 'whitelist-source-range');
   const deniedSources = sources(annotations, 'denylist-source-range');
   const passwords = readPasswords(annotations, context);
   const login = readLogin(annotations, context);
@@ -52,8 +53,11 @@ function readPasswords(annotations: Annotations, { namespace, cluster }: GuardCo
     return annotations.reject('auth-type', 'a password needs both "auth-type: basic" and "auth-secret"');
   const name = named.startsWith(`${namespace}/`) ? named.slice(namespace.length + 1) : named;
   const secret = /^[-.a-z\d]{1,253}$/.test(name) ? cluster.secret(namespace, name) : undefined;
-  if (secret === undefined) return annotations.reject('auth-secret', `the namespace ${namespace} has no Secret "${name}"`);
-  const texts = new Map(Object.entries(secret.data ?? {}).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
+  if (secret === undefined)
+    return annotations.reject('auth-secret', `the namespace ${namespace} has no Secret "${name}"`);
+  const texts = new Map(
+    Object.entries(secret.data ?? {}).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]),
+  );
   const isMap = annotations.text('auth-secret-type', /^auth-(file|map)$/) === 'auth-map';
   const file = isMap ? Array.from(texts, ([user, hash]) => `${user}:${hash.trim()}`).join('\n') : texts.get('auth');
   const { users, faults } = readHtpasswd(file ?? '');
@@ -94,7 +98,8 @@ function loginServers(
 ): Servers {
   const number = Number(port ?? (protocol === 'https' ? 443 : 80));
   const engine = { servers: [`${cluster.engineAddress}:${INGRESS_PORTS[protocol]}`] };
-  if (OWN_HOST.test(host) || (host.endsWith('.local') && serviceNamed(host, cluster) === undefined && isServed(host))) return engine;
+  if (OWN_HOST.test(host) || (host.endsWith('.local') && serviceNamed(host, cluster) === undefined && isServed(host)))
+    return engine;
   const [name = '', namespace = '', third] = host.split('.');
   const isShortName = third === undefined && cluster.service(namespace, name) !== undefined;
   const service = isShortName ? { namespace, name } : serviceNamed(host, cluster);

@@ -39,7 +39,8 @@ const HOST = /^(\*\.)?([a-z\d]([-a-z\d]{0,61}[a-z\d])?\.){0,20}[a-z\d]([-a-z\d]{
 const TOKENS = /^[-\w*]+$/;
 /** ingress-nginx's defaults. */
 const CORS_METHODS = 'GET, PUT, POST, DELETE, PATCH, OPTIONS';
-const CORS_HEADERS = 'DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range,Authorization';
+const CORS_HEADERS =
+  'DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range,Authorization';
 const CORS_MAX_AGE_SECONDS = 1_728_000;
 
 /** Reads the annotations that shape a route. */
@@ -55,8 +56,15 @@ export function readOptions(annotations: Annotations): RouteOptions {
   const serverName = annotations.template('proxy-ssl-name') ?? vhostName;
   const isRedirected = annotations.flag('ssl-redirect') !== false;
   return {
-    filters: { requestHeaders, ...readRedirect(annotations), ...readLimits(annotations), ...readCors(annotations), ...readAffinity(annotations) },
-    httpsRedirect: annotations.flag('force-ssl-redirect') === true ? 'always' : isRedirected ? 'with-certificate' : 'never',
+    filters: {
+      requestHeaders,
+      ...readRedirect(annotations),
+      ...readLimits(annotations),
+      ...readCors(annotations),
+      ...readAffinity(annotations),
+    },
+    httpsRedirect:
+      annotations.flag('force-ssl-redirect') === true ? 'always' : isRedirected ? 'with-certificate' : 'never',
     isRegex: annotations.flag('use-regex') === true || rewrite !== undefined,
     rewrite,
     protocol: readProtocol(annotations),
@@ -85,7 +93,10 @@ function readRewrite(annotations: Annotations): RewriteTarget | undefined {
 }
 
 function readRedirect(annotations: Annotations): Filters {
-  for (const [name, usual] of [['temporal-redirect', 302], ['permanent-redirect', 301]] as const) {
+  for (const [name, usual] of [
+    ['temporal-redirect', 302],
+    ['permanent-redirect', 301],
+  ] as const) {
     const location = annotations.template(name);
     if (location === undefined || location.length === 0) continue;
     return { redirect: { code: Number(annotations.text(`${name}-code`, /^30[12378]$/) ?? usual), location } };
@@ -95,7 +106,10 @@ function readRedirect(annotations: Annotations): Filters {
 
 function readLimits(annotations: Annotations): Filters {
   // The engine has one limit for both directions, and a limit on sending must not cut a slow answer short.
-  const seconds = Math.max(annotations.seconds('proxy-read-timeout') || TIMEOUT_SECONDS, annotations.seconds('proxy-send-timeout') ?? 0);
+  const seconds = Math.max(
+    annotations.seconds('proxy-read-timeout') || TIMEOUT_SECONDS,
+    annotations.seconds('proxy-send-timeout') ?? 0,
+  );
   const size = annotations.text('proxy-buffer-size', /^\d{1,9}[km]?$/i)?.toLowerCase() ?? '0';
   const bytes = Number.parseInt(size, 10) * (size.endsWith('k') ? 1 << 10 : size.endsWith('m') ? 1 << 20 : 1);
   if (bytes > HEADER_BYTES_MAX) annotations.reject('proxy-buffer-size', 'beyond 128k');

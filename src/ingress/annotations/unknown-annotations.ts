@@ -4,14 +4,16 @@ import { HARMLESS_DIRECTIVES } from './annotation-table.ts';
 export type Verdict = 'silent' | 'ignored' | 'closes-paths' | 'closes-hosts';
 
 /** Prefixes of Ingress controllers' annotations. */
-const CONTROLLER = /ingress|nginx|haproxy|traefik|konghq|apisix|contour|pomerium|caddy|cilium|skipper|zalando|bunkerweb|ngrok|istio|ambassador/;
+const CONTROLLER =
+  /ingress|nginx|haproxy|traefik|konghq|apisix|contour|pomerium|caddy|cilium|skipper|zalando|bunkerweb|ngrok|istio|ambassador/;
 /** Names that mean a guard, whatever their prefix. */
 const ANY_GUARD = /(white|allow|deny|black|block)-?list|basic-?auth|forward-?auth|^auth-(url|type|secret)|middlewares/;
 /** Names that mean a guard in a controller's annotation. */
 const CONTROLLER_GUARD =
   /auth|jwt|oidc|login|password|acl|cidrs|source-range|(allow|deny|block)(ed)?[-_]|polic(y|ies)|plugin|filter|predicate|modsec|owasp|waf|app-protect|client-(ca|cert)|mtls|tls\.options|satisfy|^config-|^rule-type/;
 /** Names with such words that guard nothing. */
-const NO_GUARD = /^(limit-whitelist|rate-limit-|cors-|allow-http$|ssl-policy$|auth-realm$)|^[^.]*\.?(sticky|load-?balanc|lb-)/;
+const NO_GUARD =
+  /^(limit-whitelist|rate-limit-|cors-|allow-http$|ssl-policy$|auth-realm$)|^[^.]*\.?(sticky|load-?balanc|lb-)/;
 /** Guards that nginx keeps for a whole server, not for a location. */
 const FOR_HOSTS = /^(server-snippets?|auth-tls-.*|router\.tls\.options)$/;
 const HARMLESS = new RegExp(`^(${HARMLESS_DIRECTIVES.join('|').replaceAll('*', String.raw`\w*`)})$`);
@@ -43,5 +45,8 @@ function statementsOf(snippet: string): string[] {
   const bare = snippet.replaceAll(/(?<=^|[\s;{}])(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|#[^\n]*)/gs, (found) =>
     found.startsWith('#') ? '' : '""',
   );
-  return bare.split(/[;{}]/).map((line) => line.trim()).filter((line) => line !== '');
+  return bare
+    .split(/[;{}]/)
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
 }

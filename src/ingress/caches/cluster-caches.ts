@@ -45,7 +45,12 @@ export class ClusterCaches {
     this.#options = options;
     this.services = createInformer(client, services, { clock, log });
     this.nodes = createInformer(client, nodes, { clock, log, transform: slimNode });
-    this.#slices = createInformer(client, endpointSlices, { clock, log, transform: slimSlice, indexers: { [SERVICE]: (slice) => [serviceOf(slice)] } });
+    this.#slices = createInformer(client, endpointSlices, {
+      clock,
+      log,
+      transform: slimSlice,
+      indexers: { [SERVICE]: (slice) => [serviceOf(slice)] },
+    });
     this.#tlsSecrets = createInformer(client, secrets, { clock, log, fieldSelector: 'type=kubernetes.io/tls' });
     this.#settings = createInformer(client, configMaps, { ...SETTINGS, clock, log });
     this.#otherSecrets = new NamedSecrets({ client, clock, log, onChange });
@@ -70,7 +75,11 @@ export class ClusterCaches {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await runTogether([...this.#informers(), this.#names], signal).finally(async () => this.#otherSecrets.follow(new Set(), signal));
+    try {
+      await runTogether([...this.#informers(), this.#names], signal);
+    } finally {
+      await this.#otherSecrets.follow(new Set(), signal);
+    }
   }
 
   /** Makes a plan with all that it asks for at hand: when it asks for a new Secret or name, that is fetched and it runs again. */
@@ -80,7 +89,10 @@ export class ClusterCaches {
       const asked = { secrets: new Set<string>(), names: new Set<string>() };
       this.#sliced = new Set();
       const result = plan(this.#view(asked));
-      const news = await Promise.all([this.#otherSecrets.follow(asked.secrets, signal), this.#names.follow(asked.names, signal)]);
+      const news = await Promise.all([
+        this.#otherSecrets.follow(asked.secrets, signal),
+        this.#names.follow(asked.names, signal),
+      ]);
       if (!news.includes(true)) return result;
     }
   }
@@ -91,7 +103,8 @@ export class ClusterCaches {
 
   #view(asked: { secrets: Set<string>; names: Set<string> }): ClusterView {
     const secret = (namespace: string, name: string): Secret | undefined => {
-      if (SECRET_NAME.test(name) && this.#tlsSecrets.lister.get(namespace, name) === undefined) asked.secrets.add(`${namespace}/${name}`);
+      if (SECRET_NAME.test(name) && this.#tlsSecrets.lister.get(namespace, name) === undefined)
+        asked.secrets.add(`${namespace}/${name}`);
       return this.secret(namespace, name);
     };
     return {
@@ -114,9 +127,16 @@ export class ClusterCaches {
 
   #isInside(address: string): boolean {
     return (
-      this.#options.clusterRanges.flatMap((range) => parseIpv4Cidr(range) ?? []).some((range) => holdsIpv4(range, address)) ||
+      this.#options.clusterRanges
+        .flatMap((range) => parseIpv4Cidr(range) ?? [])
+        .some((range) => holdsIpv4(range, address)) ||
       this.nodes.lister.list().some(({ status }) => status?.addresses?.some((one) => one.address === address)) ||
-      this.services.lister.list().some(({ spec, status }) => spec?.clusterIP === address || status?.loadBalancer?.ingress?.some(({ ip }) => ip === address))
+      this.services.lister
+        .list()
+        .some(
+          ({ spec, status }) =>
+            spec?.clusterIP === address || status?.loadBalancer?.ingress?.some(({ ip }) => ip === address),
+        )
     );
   }
 }
@@ -132,6 +152,8 @@ function slimNode({ apiVersion, kind, metadata, status }: Node): Node {
 
 function slimSlice(slice: EndpointSlice): EndpointSlice {
   const { namespace = '', name = '', resourceVersion = '', labels = {} } = slice.metadata ?? {};
-  const endpoints = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false).map(({ addresses }) => ({ addresses }));
+  const endpoints = (slice.endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false)
+    .map(({ addresses }) => ({ addresses }));
   return { ...slice, metadata: { namespace, name, resourceVersion, labels }, endpoints };
 }

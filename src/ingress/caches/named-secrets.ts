@@ -29,7 +29,11 @@ export class NamedSecrets {
 
   /** Watches exactly these `namespace/name` from now on. Settles when each is known, with whether any was new. */
   async follow(keys: ReadonlySet<string>, signal: AbortSignal): Promise<boolean> {
-    const wanted = new Set(Map.groupBy(keys, (key) => key.split('/')[0]).values().flatMap((own) => own.slice(0, WATCHES_MAX)));
+    const wanted = new Set(
+      Map.groupBy(keys, (key) => key.split('/')[0])
+        .values()
+        .flatMap((own) => own.slice(0, WATCHES_MAX)),
+    );
     for (const [key, { stop, ended }] of this.#watched) {
       if (wanted.has(key)) continue;
       this.#watched.delete(key);

@@ -46,7 +46,10 @@ export class OutsideNames {
     this.#asked = Promise.withResolvers();
     this.#changed.ring();
     const done = new AbortController();
-    await Promise.race([this.#asked.promise, pause(this.#options.clock, PATIENCE_MS, AbortSignal.any([signal, done.signal]))]);
+    await Promise.race([
+      this.#asked.promise,
+      pause(this.#options.clock, PATIENCE_MS, AbortSignal.any([signal, done.signal])),
+    ]);
     done.abort();
     return true;
   }
@@ -66,7 +69,10 @@ export class OutsideNames {
     const addresses = await resolve(name).catch((): readonly string[] => []);
     const [before, seenMs, [first]] = [this.#found.get(name), clock.monotonicMs(), addresses.toSorted()];
     if (before !== undefined && addresses.includes(before.address)) this.#found.set(name, { ...before, seenMs });
-    else if (first !== undefined && (before === undefined || addresses.length === 1 || seenMs - before.seenMs > KEEP_MS)) {
+    else if (
+      first !== undefined &&
+      (before === undefined || addresses.length === 1 || seenMs - before.seenMs > KEEP_MS)
+    ) {
       this.#found.set(name, { address: first, seenMs });
       onChange();
     }

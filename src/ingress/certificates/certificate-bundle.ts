@@ -28,7 +28,10 @@ function read(secret: Secret): Bundle | undefined {
     const leaf = all.find((one) => one.checkPrivateKey(key));
     if (leaf === undefined) return undefined;
     const chain = [leaf, ...all.filter((one) => one !== leaf)].join('');
-    return { ...readCertificate(leaf.toString()), pem: `${chain}${key.export({ type: 'pkcs8', format: 'pem' }).toString()}` };
+    return {
+      ...readCertificate(leaf.toString()),
+      pem: `${chain}${key.export({ type: 'pkcs8', format: 'pem' }).toString()}`,
+    };
   } catch {
     return undefined;
   }

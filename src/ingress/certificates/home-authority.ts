@@ -1,4 +1,10 @@
-import { HOME_AUTHORITY, HOME_AUTHORITY_NAME, HOME_DOMAINS, homeAuthoritySecret, keyPairIn } from '../../api/home-authority.ts';
+import {
+  HOME_AUTHORITY,
+  HOME_AUTHORITY_NAME,
+  HOME_DOMAINS,
+  homeAuthoritySecret,
+  keyPairIn,
+} from '../../api/home-authority.ts';
 import type { Secret } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -41,7 +47,8 @@ export class HomeAuthority {
     const nowMs = this.#clock.nowMs();
     const known = this.#issued.get(host);
     // A certificate that was made while the clock was ahead is not valid yet.
-    if (known !== undefined && known.untilMs - nowMs > RENEW_MS && known.untilMs - nowMs <= LIFETIME_MS) return known.pem;
+    if (known !== undefined && known.untilMs - nowMs > RENEW_MS && known.untilMs - nowMs <= LIFETIME_MS)
+      return known.pem;
     const { certPem, keyPem } = await issue({
       authority: this.#authority,
       subject: { commonName: host.slice(-COMMON_NAME_LENGTH_MAX) },

@@ -32,16 +32,20 @@ export async function offerCertificates(plan: RoutePlan, sources: CertificateSou
     return bundle === undefined ? [] : { ...wish, ...bundle };
   });
   const isFit = ({ host, altNames, notAfterMs }: Certificate & Bundle): number =>
-    Number(notAfterMs > sources.nowMs) + 2 * Number(altNames.includes(host) || altNames.includes(host.replace(/^[^.]*/, '*')));
+    Number(notAfterMs > sources.nowMs) +
+    2 * Number(altNames.includes(host) || altNames.includes(host.replace(/^[^.]*/, '*')));
   const certificates: OfferedCertificate[] = fromSecrets.toSorted((a, b) => isFit(b) - isFit(a));
   const problems: Problem[] = [];
   const notes = new Map<string, CertificateNote>();
   for (const wish of plan.certificates) {
     const { owner, frontend, host, secret } = wish;
     const isSigned = host !== '' && authority.maySign(host);
-    const hasWildcard = fromSecrets.some((one) => one.frontend === frontend && one.host === host.replace(/^[^.]*/, '*'));
+    const hasWildcard = fromSecrets.some(
+      (one) => one.frontend === frontend && one.host === host.replace(/^[^.]*/, '*'),
+    );
     // A real wildcard is better than the home's own certificate.
-    if (isSigned && (!hasWildcard || host.startsWith('*'))) certificates.push({ frontend, host, pem: await authority.certificateOf(host) });
+    if (isSigned && (!hasWildcard || host.startsWith('*')))
+      certificates.push({ frontend, host, pem: await authority.certificateOf(host) });
     const isServed = isSigned || hasWildcard || host === '' || fromSecrets.some((one) => one.host === host);
     const { problem, note } = troubleOf(wish, isServed, sources);
     if (problem !== undefined) problems.push({ owner, ...problem });
@@ -64,7 +68,8 @@ function troubleOf(
   const note: CertificateNote = { secret, fault: 'not-renewed', ...(why === undefined ? {} : { why }) };
   if (bundle !== undefined) {
     const { notBeforeMs, notAfterMs } = bundle;
-    if (why === undefined && notAfterMs - sources.nowMs > Math.min(WARNING_MS_MAX, (notAfterMs - notBeforeMs) / 6)) return {};
+    if (why === undefined && notAfterMs - sources.nowMs > Math.min(WARNING_MS_MAX, (notAfterMs - notBeforeMs) / 6))
+      return {};
     const cause = why === undefined ? 'nobody has renewed it' : `its renewal failed: ${why}`;
     const message = `The certificate in the Secret "${name}" ${endText(notAfterMs, sources.nowMs)}, and ${cause}`;
     return { problem: { reason: 'CertificateNotRenewed', message }, note: { ...note, notAfterMs } };

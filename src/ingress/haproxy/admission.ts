@@ -59,7 +59,8 @@ export class Admission {
         else [bad, reason] = [middle, found];
       }
       const culprit = parts[bad - 1];
-      if (culprit === undefined || this.#refused.has(culprit.key)) throw new Error(`HAProxy refuses its configuration: ${reason}`);
+      if (culprit === undefined || this.#refused.has(culprit.key))
+        throw new Error(`HAProxy refuses its configuration: ${reason}`);
       this.#refused.set(culprit.key, reason);
     }
     return { files: render(parts.length), problems: parts.flatMap((part) => this.#problemOf(part)) };
@@ -75,14 +76,23 @@ export class Admission {
     const taken = offer.certificates.filter((one) => one.owner === undefined || served.has(one));
     const firsts = Map.groupBy(taken, ({ frontend, host }) => `${frontend} ${host}`).values();
     const certificates = Array.from(firsts, (all) => all.slice(0, 1)).flat();
-    return engineFiles({ frontends, routes: routes.flatMap((route) => served.get(route) ?? []) }, { ...offer, certificates });
+    return engineFiles(
+      { frontends, routes: routes.flatMap((route) => served.get(route) ?? []) },
+      { ...offer, certificates },
+    );
   }
 
   #problemOf({ key, owner, routes, certificate }: Part): Problem[] {
     const why = this.#refused.get(key);
     if (why === undefined) return [];
     if (certificate !== undefined)
-      return [{ owner, reason: 'CertificateRefused', message: `HAProxy refuses the certificate for "${certificate.host}": ${why}` }];
+      return [
+        {
+          owner,
+          reason: 'CertificateRefused',
+          message: `HAProxy refuses the certificate for "${certificate.host}": ${why}`,
+        },
+      ];
     const outcome = routes.some(isGuarded) ? 'Closed' : 'Not served';
     return [{ owner, reason: 'RouteRefused', message: `${outcome}, since HAProxy refuses it: ${why}` }];
   }
@@ -105,5 +115,10 @@ function closed(route: Route): Route | undefined {
   const { type } = route.match;
   const path = Array.from(literalPrefix(route.match)).slice(0, 500).join('');
   const isWhole = type !== 'regex' && path === route.match.path;
-  return { ...route, match: isWhole ? { type, path } : { type: 'regex', path: escapeRegex(path) }, filters: { isClosed: true }, backends: [] };
+  return {
+    ...route,
+    match: isWhole ? { type, path } : { type: 'regex', path: escapeRegex(path) },
+    filters: { isClosed: true },
+    backends: [],
+  };
 }

@@ -34,7 +34,9 @@ export function addBackends(config: ConfigFiles, route: Route, address: string):
       ...(cors === undefined ? [] : corsRules(config, cors)),
       ...identityRules(config, id, filters, address),
       ...(rewrite === undefined ? [] : rewriteRules(rewrite)),
-      ...(redirect === undefined ? [] : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
+      ...(redirect === undefined
+        ? []
+        : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
       ...[filters, backend].flatMap(({ requestHeaders = [], responseHeaders = [] }) => [
         ...requestHeaders.map((change) => headerRule('http-request', change)),
         ...responseHeaders.map((change) => headerRule('http-after-response', change)),
@@ -71,10 +73,13 @@ function rewriteRules({ pattern, target, dropsQuery = false }: Rewrite): string[
 function corsRules(config: ConfigFiles, cors: Cors): string[] {
   const { origins, methods, headers, exposedHeaders, allowsCredentials, maxAgeSeconds } = cors;
   const isAny = origins.includes('*');
-  const patterns = isAny ? ['.'] : origins.map((origin) => `^${escapeRegex(origin).replace(String.raw`\*`, '[-.a-z0-9]+')}$`);
+  const patterns = isAny
+    ? ['.']
+    : origins.map((origin) => `^${escapeRegex(origin).replace(String.raw`\*`, '[-.a-z0-9]+')}$`);
   const set = (name: string, value: string): string =>
     `http-after-response set-header Access-Control-${name} ${value} if ${has('origin')}`;
-  const orAsked = (value: string, variable: string): string => (value === '*' ? `%[var(txn.${variable})]` : formatted([value]));
+  const orAsked = (value: string, variable: string): string =>
+    value === '*' ? `%[var(txn.${variable})]` : formatted([value]);
   return [
     `http-request set-var(txn.origin) req.fhdr(origin) if { req.fhdr(origin) -m reg -i -f ${config.list(patterns)} }`,
     'http-request set-var(txn.asked_method) req.fhdr(access-control-request-method)',
@@ -102,7 +107,9 @@ function serverLines(backend: Backend, { affinity, redirect }: Filters): string[
   const cookie = (server: string): string => (affinity === undefined ? '' : ` cookie ${textHash(server).toString(36)}`);
   return [
     ...(hasName ? [`http-request set-var-fmt(txn.server_name) ${formatted(serverName)}`] : []),
-    ...(affinity === undefined ? [] : [`cookie ${quoted(affinity.cookie)} insert indirect nocache httponly${attributes}`]),
+    ...(affinity === undefined
+      ? []
+      : [`cookie ${quoted(affinity.cookie)} insert indirect nocache httponly${attributes}`]),
     ...servers.map((server, index) => `server s${index} ${server}${options}${cookie(server)}`),
   ];
 }

@@ -47,12 +47,17 @@ export class Haproxy implements IngressEngine {
     const folder = join(root, 'check');
     await rm(folder, { recursive: true, force: true });
     await writeAll(folder, files);
-    const { code, stdout, stderr } = await execAny([...program, '-c', '-f', join(folder, MAIN_FILE)], { signal, timeoutMs: CHECK_MS });
+    const { code, stdout, stderr } = await execAny([...program, '-c', '-f', join(folder, MAIN_FILE)], {
+      signal,
+      timeoutMs: CHECK_MS,
+    });
     await rm(folder, { recursive: true, force: true });
     signal.throwIfAborted();
     if (code === 0) return undefined;
     if (code === 1) return reasonIn(stderr + stdout, folder);
-    throw new Error(code === 127 ? 'HAProxy is not on this board: the playbook installs it' : `HAProxy's check ended with ${code}`);
+    throw new Error(
+      code === 127 ? 'HAProxy is not on this board: the playbook installs it' : `HAProxy's check ended with ${code}`,
+    );
   }
 
   async apply(files: Files, isKept: boolean, signal: AbortSignal): Promise<void> {
@@ -86,7 +91,10 @@ export class Haproxy implements IngressEngine {
 
   async #start(files: Files, signal: AbortSignal): Promise<void> {
     const { root, reload } = this.#options;
-    const version = createHash('sha256').update(JSON.stringify([...files])).digest('hex').slice(0, 16);
+    const version = createHash('sha256')
+      .update(JSON.stringify([...files]))
+      .digest('hex')
+      .slice(0, 16);
     const before = existsSync(root) ? await readdir(root) : [];
     await writeAll(join(root, version), files);
     await rm(join(root, 'next'), { force: true });

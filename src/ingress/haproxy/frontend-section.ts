@@ -38,7 +38,12 @@ const DICE = 1_000_000;
 const NO_HOST = '_';
 
 /** Adds the section that takes requests in, and gives each to the backend of its route. */
-export function addFrontend(config: ConfigFiles, frontend: Frontend, own: readonly Route[], options: EngineOptions): void {
+export function addFrontend(
+  config: ConfigFiles,
+  frontend: Frontend,
+  own: readonly Route[],
+  options: EngineOptions,
+): void {
   const routes = own.filter(({ isFallback }) => isFallback !== true).map((route, rank) => ({ ...route, rank }));
   const fallback = own.find(({ isFallback }) => isFallback === true);
   config.section(`frontend ${frontend.id}`, [
@@ -75,7 +80,8 @@ function clientRules(config: ConfigFiles, { ports }: Frontend, trustedProxies: r
     return [
       ...Array.from(
         { length: PROXY_HOPS_MAX },
-        (_, hop) => `http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-${hop + 1}) if { var(txn.client) ${trusted} }`,
+        (_, hop) =>
+          `http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-${hop + 1}) if { var(txn.client) ${trusted} }`,
       ),
       `http-request set-var(txn.scheme) str(https) if ${says('https')}`,
       `http-request set-header X-Forwarded-Port 443 if ${says('https')}`,
@@ -85,7 +91,8 @@ function clientRules(config: ConfigFiles, { ports }: Frontend, trustedProxies: r
     'http-request set-var(txn.client) src',
     'http-request set-var(txn.scheme) ssl_fc,iif(https,http)',
     ...ports.map(
-      ({ publicPort, isTls }) => `http-request set-header X-Forwarded-Port ${publicPort} if ${isTls ? '' : '!'}{ ssl_fc }`,
+      ({ publicPort, isTls }) =>
+        `http-request set-header X-Forwarded-Port ${publicPort} if ${isTls ? '' : '!'}{ ssl_fc }`,
     ),
     ...(trustedProxies.length === 0 ? [] : byProxy()),
     "http-request set-var-fmt(txn.authority) '%[req.fhdr(host)]'",
@@ -133,7 +140,9 @@ function rankRules(config: ConfigFiles, routes: readonly Ranked[], reading: Read
     const { type, path: _path, ...conditions } = route.match;
     if (type === 'regex' || Object.keys(conditions).length > 0) {
       const isBetter = `{ var(txn.${reading.rank}) -m int gt ${route.rank} }`;
-      rules.push(`http-request set-var(txn.${reading.rank}) int(${route.rank}) if ${conditionOf(route, reading)} ${isBetter}`);
+      rules.push(
+        `http-request set-var(txn.${reading.rank}) int(${route.rank}) if ${conditionOf(route, reading)} ${isBetter}`,
+      );
       continue;
     }
     const key = keyOf(route, reading);
@@ -179,7 +188,9 @@ function conditionOf({ host, match }: Route, reading: Reading): string {
 
 /** Refuses a request that some app would read as a guarded page, when the strict reading has led past that guard. */
 function looseRules(config: ConfigFiles, routes: readonly Ranked[]): string[] {
-  const open = new Set(routes.filter((route) => !isGuarded(route) && route.match.type !== 'regex').map((route) => keyOf(route, STRICT)));
+  const open = new Set(
+    routes.filter((route) => !isGuarded(route) && route.match.type !== 'regex').map((route) => keyOf(route, STRICT)),
+  );
   const spellings = Map.groupBy(open, (key) => key.toLowerCase());
   // An open route that differs by case alone shows that the app tells the two apart.
   const differsByCase = (route: Route): boolean =>
@@ -202,15 +213,17 @@ function challengePage(config: ConfigFiles, routes: readonly Ranked[], thumbprin
 }
 
 function backendRules(config: ConfigFiles, routes: readonly Ranked[]): string[] {
-  const shared = routes.filter(({ backends }) => backends.length > 1).flatMap((route) => {
-    const total = route.backends.reduce((sum, { weight }) => sum + weight, 0);
-    let below = 0;
-    return route.backends.map(({ weight }, index) => {
-      below += weight;
-      const share = `{ var(txn.dice) -m int lt ${Math.round((below / total) * DICE)} }`;
-      return `use_backend ${backendName(route, index)} if { var(txn.rank) -m int ${route.rank} } ${share}`;
+  const shared = routes
+    .filter(({ backends }) => backends.length > 1)
+    .flatMap((route) => {
+      const total = route.backends.reduce((sum, { weight }) => sum + weight, 0);
+      let below = 0;
+      return route.backends.map(({ weight }, index) => {
+        below += weight;
+        const share = `{ var(txn.dice) -m int lt ${Math.round((below / total) * DICE)} }`;
+        return `use_backend ${backendName(route, index)} if { var(txn.rank) -m int ${route.rank} } ${share}`;
+      });
     });
-  });
   const names = config.map(routes.map((route) => `${route.rank} ${backendName(route, 0)}`));
   return [
     `http-request set-var(txn.backend) var(txn.rank),map_str(${names})`,

@@ -32,7 +32,13 @@ export function identityRules(config: ConfigFiles, id: string, filters: Filters,
   const mayFallBack = isAnyGuardEnough && login !== undefined;
   return [
     ...(passwords === undefined ? [] : passwordRules(config, id, passwords)),
-    ...(passwords === undefined ? [] : [mayFallBack ? `http-request set-var(txn.passed) bool(1) if ${has('has_password')}` : askForPassword(passwords)]),
+    ...(passwords === undefined
+      ? []
+      : [
+          mayFallBack
+            ? `http-request set-var(txn.passed) bool(1) if ${has('has_password')}`
+            : askForPassword(passwords),
+        ]),
     ...(login === undefined ? [] : loginRules(id, login, address)),
     // The password is the engine's, not the app's. A login service may have put its own header there.
     ...(passwords === undefined || login !== undefined ? [] : ['http-request del-header Authorization']),
@@ -42,13 +48,18 @@ export function identityRules(config: ConfigFiles, id: string, filters: Filters,
 /** Adds the users whose hashes HAProxy checks itself. */
 export function addUserList(config: ConfigFiles, id: string, { users }: Passwords): void {
   const own = users.filter(({ scheme }) => scheme === 'crypt');
-  config.section(`userlist ${id}.users`, own.map(({ name, hash }) => `user ${quoted(name)} password ${quoted(hash)}`));
+  config.section(
+    `userlist ${id}.users`,
+    own.map(({ name, hash }) => `user ${quoted(name)} password ${quoted(hash)}`),
+  );
 }
 
 function passwordRules(config: ConfigFiles, id: string, { users }: Passwords): string[] {
   const hex = (text: string): string => Buffer.from(text).toString('hex').toUpperCase();
   const map = config.map(
-    users.map(({ name, scheme, hash, salt }) => `${hex(name)} ${scheme},${scheme === 'crypt' ? hex(hash) : hash},${salt}`),
+    users.map(
+      ({ name, scheme, hash, salt }) => `${hex(name)} ${scheme},${scheme === 'crypt' ? hex(hash) : hash},${salt}`,
+    ),
   );
   return [
     `http-request set-var(txn.user) http_auth_user,hex,map_str(${map})`,
@@ -72,7 +83,9 @@ function loginRules(id: string, { method, authority, uri, signIn, headers }: Log
     // A login service behind its own login would be asked without end.
     `${answer(508, 'The login service is behind a login itself.')} if { req.hdr(${LOGIN_HEADER}) -m found }`,
     // CGI and its heirs take `Remote_User` for `Remote-User`.
-    ...identities.map((name) => `http-request del-header ${quoted(`^${escapeRegex(name).replaceAll(/[-_]/g, '[-_]')}$`)} -m reg`),
+    ...identities.map(
+      (name) => `http-request del-header ${quoted(`^${escapeRegex(name).replaceAll(/[-_]/g, '[-_]')}$`)} -m reg`,
+    ),
     `http-request set-var-fmt(txn.login_authority) ${formatted(authority)}`,
     `http-request set-var-fmt(txn.login_uri) ${formatted(uri)}`,
     `http-request lua.ask_login ${loginSocket(address)} ${id}.login ${quoted(method)} ${quoted(`,${names.join()}`)} if !${has('passed')}`,

@@ -5,7 +5,6 @@ import { addFrontend, type EngineOptions } from './frontend-section.ts';
 import { LOGIN_HEADER, loginSocket } from './guard-rules.ts';
 import { ConfigFiles, MAIN_FILE } from './words.ts';
 
-
 /** Room for the headers of one message, as nginx has for a request. */
 const HEADER_BYTES = 32 << 10;
 /** Room beside them for the headers that the engine adds. */
@@ -36,7 +35,9 @@ export function engineFiles(
     // For a 1 GB board: a busy connection holds two buffers, and TLS takes some 40 KB more.
     `maxconn ${headerBytes > 2 * HEADER_BYTES ? 750 : 1500}`,
     'nbthread 2',
-    'user haproxy', 'group haproxy', 'chroot /var/lib/haproxy',
+    'user haproxy',
+    'group haproxy',
+    'chroot /var/lib/haproxy',
     // After a change the old process serves its open connections to their end. Beyond a few such, the oldest is ended.
     'hard-stop-after 12h',
     'mworker-max-reloads 8',
@@ -50,7 +51,12 @@ export function engineFiles(
   ]);
   config.section('defaults', DEFAULTS);
   for (const frontend of frontends)
-    addFrontend(config, frontend, routes.filter((route) => route.frontend === frontend.id), options);
+    addFrontend(
+      config,
+      frontend,
+      routes.filter((route) => route.frontend === frontend.id),
+      options,
+    );
   if (routes.some(({ filters }) => filters.login !== undefined))
     config.section('frontend logins', [
       `bind ${loginSocket(options.address)}`,

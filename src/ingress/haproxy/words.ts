@@ -29,7 +29,9 @@ export function formatted(template: Template): string {
 
 /** The template in HAProxy's log format, not yet quoted. */
 export function formatText(template: Template): string {
-  return template.map((part) => (typeof part === 'string' ? part.replaceAll('%', '%%') : VARIABLES[part.variable])).join('');
+  return template
+    .map((part) => (typeof part === 'string' ? part.replaceAll('%', '%%') : VARIABLES[part.variable]))
+    .join('');
 }
 
 /** A `regex` path as one word. `.` also matches a line end, which a decoded path may hold. */

@@ -27,12 +27,15 @@ export function planLocalNames(
   const problems: Problem[] = [];
   for (const { host, owner, since } of wanted.filter((one) => one.host.endsWith('.local'))) {
     const older = others.find(
-      (service) => localNames(service).includes(host) && (isEngineService(service) || (service.metadata?.creationTimestamp ?? '') <= since),
+      (service) =>
+        localNames(service).includes(host) &&
+        (isEngineService(service) || (service.metadata?.creationTimestamp ?? '') <= since),
     )?.metadata;
     let why: string | undefined;
     if (!isLocalName(host)) why = 'devices look up only one word before ".local"';
     else if (nodes.some(({ metadata }) => `${metadata?.name}.local` === host)) why = 'it is the name of a board';
-    else if (older !== undefined && !announced.has(host)) why = `the Service ${older.namespace}/${older.name} had it first`;
+    else if (older !== undefined && !announced.has(host))
+      why = `the Service ${older.namespace}/${older.name} had it first`;
     if (why === undefined) names.add(host);
     else problems.push({ owner, reason: 'NameNotAnnounced', message: `${host} is not announced to the home: ${why}` });
   }

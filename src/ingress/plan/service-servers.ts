@@ -44,7 +44,8 @@ export function serviceServers(target: ServiceTarget, cluster: ClusterView, alia
   }
   if (hasAddress && !wantsPods) return { servers: [`${clusterIP}:${port.port}`], appProtocol };
   const ready = cluster.slices(namespace, name).flatMap(({ endpoints, ports }) => {
-    const number = listed === undefined ? port.port : ports?.find((one) => (one.name ?? '') === (port.name ?? ''))?.port;
+    const number =
+      listed === undefined ? port.port : ports?.find((one) => (one.name ?? '') === (port.name ?? ''))?.port;
     const serving = (endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
     const addresses = serving.flatMap((endpoint) => endpoint.addresses.slice(0, 1)).filter((one) => isIpv4(one));
     return number === undefined ? [] : addresses.map((address) => `${address}:${number}`);
@@ -73,21 +74,31 @@ export function outsideServers(host: string, port: number, cluster: ClusterView)
   return { servers: [`${address}:${port}`], ...(address === host ? {} : { externalName: host }) };
 }
 
-function aliasServers(alias: Service, target: ServiceTarget & { port: number }, cluster: ClusterView, aliases: number): Servers {
+function aliasServers(
+  alias: Service,
+  target: ServiceTarget & { port: number },
+  cluster: ClusterView,
+  aliases: number,
+): Servers {
   const host = (alias.spec?.externalName ?? '').replace(/\.$/, '');
   const inside = serviceNamed(host, cluster);
   if (inside === undefined) return outsideServers(host, target.port, cluster);
   if (aliases >= ALIASES_MAX) return none(`The Service "${target.name}" is one of a circle of ExternalNames`);
   const other = cluster.service(inside.namespace, inside.name);
   if (inside.namespace !== target.namespace && (other === undefined || !isSharedWith(other, target.namespace)))
-    return none(`${host} is in another namespace: that Service needs the annotation ${SHARE_WITH}: ${target.namespace}`);
+    return none(
+      `${host} is in another namespace: that Service needs the annotation ${SHARE_WITH}: ${target.namespace}`,
+    );
   return serviceServers({ ...target, ...inside }, cluster, aliases + 1);
 }
 
 /** As in ingress-nginx, a number may also be the port of the pods. */
 function portOf({ spec }: Service, wanted: string | number): ServicePort | undefined {
   const ports = (spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');
-  return ports.find(({ name, port }) => name === wanted || port === wanted) ?? ports.find(({ targetPort }) => targetPort === wanted);
+  return (
+    ports.find(({ name, port }) => name === wanted || port === wanted) ??
+    ports.find(({ targetPort }) => targetPort === wanted)
+  );
 }
 
 function none(problem: string): Servers {

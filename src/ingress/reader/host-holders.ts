@@ -20,7 +20,10 @@ export class HostHolders {
     const all = claims.flatMap(({ ingress, hosts }) => hosts.map((host) => ({ host, ingress })));
     for (const [host, own] of Map.groupBy(all, (claim) => claim.host)) {
       const hasHeld = ({ metadata }: Ingress): number => Number(metadata?.namespace === before[host]);
-      this.#claims.set(host, own.map(({ ingress }) => ingress).toSorted((a, b) => hasHeld(b) - hasHeld(a)));
+      this.#claims.set(
+        host,
+        own.map(({ ingress }) => ingress).toSorted((a, b) => hasHeld(b) - hasHeld(a)),
+      );
     }
   }
 
@@ -33,8 +36,15 @@ export class HostHolders {
   tierOf(host: string, namespace: string): number {
     const claims = this.#claims.get(host) ?? [];
     const holder = claims[0]?.metadata?.namespace;
-    const isShared = claims.some((ingress) => ingress.metadata?.namespace === holder && isSharedWith(ingress, namespace));
-    return isShared ? 0 : Math.max(0, claims.findIndex(({ metadata }) => metadata?.namespace === namespace));
+    const isShared = claims.some(
+      (ingress) => ingress.metadata?.namespace === holder && isSharedWith(ingress, namespace),
+    );
+    return isShared
+      ? 0
+      : Math.max(
+          0,
+          claims.findIndex(({ metadata }) => metadata?.namespace === namespace),
+        );
   }
 
   /** The holder's namespace by host, to be given to the next plan. */

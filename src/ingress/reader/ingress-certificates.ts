@@ -23,7 +23,9 @@ export class IngressCertificates {
       for (const { hosts = [], secretName = '' } of entries) {
         const names = secretName === '' ? [] : (cluster.certificateNames(namespace, secretName) ?? []);
         // An entry without hosts is for the hosts of the rules; one with hosts also serves those that its certificate names.
-        const more = unlisted.filter((host) => hosts.length === 0 || names.includes(host) || names.includes(wildcardOf(host)));
+        const more = unlisted.filter(
+          (host) => hosts.length === 0 || names.includes(host) || names.includes(wildcardOf(host)),
+        );
         const secret = secretName === '' ? '' : `${namespace}/${secretName}`;
         for (const host of hosts.length === 0 ? more : hosts) this.#add(read, { host, secret }, true);
         for (const host of hosts.length === 0 ? [] : more) this.#add(read, { host, secret }, false);

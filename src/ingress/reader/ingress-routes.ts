@@ -4,7 +4,15 @@ import type { Annotations } from '../annotations/annotations.ts';
 import type { RouteOptions } from '../annotations/read-options.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';
 import { escapeRegex } from '../plan/path-text.ts';
-import { type Backend, type Filters, type Frontend, isGuarded, type Match, type Owner, type Route } from '../plan/route-plan.ts';
+import {
+  type Backend,
+  type Filters,
+  type Frontend,
+  isGuarded,
+  type Match,
+  type Owner,
+  type Route,
+} from '../plan/route-plan.ts';
 import { protocolOf, serviceServers } from '../plan/service-servers.ts';
 
 /** The ports that all Ingresses share. */
@@ -61,9 +69,19 @@ export function candidatesOf(read: ReadIngress, guards: Filters, cluster: Cluste
       ...(http?.paths ?? []).map(({ path = '', pathType, backend }): Candidate => {
         const written = path === '' ? '/' : path;
         const match = matchOf(written, pathType, options, isGuarded({ filters }));
-        return { owner, host, written, role: 'rule', match, filters: { ...filters, ...rewriteOf(match, written, options) }, ...toBackend(backend) };
+        return {
+          owner,
+          host,
+          written,
+          role: 'rule',
+          match,
+          filters: { ...filters, ...rewriteOf(match, written, options) },
+          ...toBackend(backend),
+        };
       }),
-      ...(defaultBackend === undefined || host === '' ? [] : [{ ...rest, host, role: 'spare' as const, ...toBackend(defaultBackend) }]),
+      ...(defaultBackend === undefined || host === ''
+        ? []
+        : [{ ...rest, host, role: 'spare' as const, ...toBackend(defaultBackend) }]),
     ]),
   );
   if (defaultBackend !== undefined && rules.every(({ host = '' }) => host === ''))
@@ -71,7 +89,8 @@ export function candidatesOf(read: ReadIngress, guards: Filters, cluster: Cluste
   for (const { host = '' } of options.redirectsWww ? rules : []) {
     const other = otherName(host);
     const location = [{ variable: 'scheme' }, `://${host}`, { variable: 'uri' }] as const;
-    if (other !== undefined) all.push({ ...rest, host: other, role: 'spare', filters: { redirect: { code: 308, location } }, backends: [] });
+    if (other !== undefined)
+      all.push({ ...rest, host: other, role: 'spare', filters: { redirect: { code: 308, location } }, backends: [] });
   }
   return all;
 }
@@ -83,7 +102,10 @@ function otherName(host: string): string | undefined {
 
 function appRoot({ owner, options }: ReadIngress, host: string, guards: Filters): Candidate[] {
   if (options.appRoot === undefined) return [];
-  const filters = { ...guards, redirect: { code: 302, location: [{ variable: 'scheme' }, '://', { variable: 'authority' }, ...options.appRoot] } } as const;
+  const filters = {
+    ...guards,
+    redirect: { code: 302, location: [{ variable: 'scheme' }, '://', { variable: 'authority' }, ...options.appRoot] },
+  } as const;
   return [{ owner, host, written: '/', role: 'rule', match: { type: 'exact', path: '/' }, filters, backends: [] }];
 }
 
@@ -104,12 +126,19 @@ function rewriteOf({ type, path }: Match, written: string, { rewrite, filters }:
   );
   return {
     rewrite: { pattern: type === 'regex' ? path : escapeRegex(path), target, dropsQuery },
-    ...(rewrite.origin.length === 0 ? {} : { redirect: { code: 302, location: [...rewrite.origin, { variable: 'uri' }] } }),
+    ...(rewrite.origin.length === 0
+      ? {}
+      : { redirect: { code: 302, location: [...rewrite.origin, { variable: 'uri' }] } }),
   };
 }
 
-function backendOf({ service, resource }: IngressBackend, { owner, options }: ReadIngress, cluster: ClusterView): Pick<Candidate, 'backends' | 'problem'> {
-  if (service === undefined) return { backends: [], problem: `A ${resource?.kind ?? 'backend'} cannot be served: only Services can` };
+function backendOf(
+  { service, resource }: IngressBackend,
+  { owner, options }: ReadIngress,
+  cluster: ClusterView,
+): Pick<Candidate, 'backends' | 'problem'> {
+  if (service === undefined)
+    return { backends: [], problem: `A ${resource?.kind ?? 'backend'} cannot be served: only Services can` };
   const port = service.port?.name || (service.port?.number ?? 0);
   const wantsPods = options.filters.affinity !== undefined;
   const found = serviceServers({ namespace: owner.namespace ?? '', name: service.name, port, wantsPods }, cluster);

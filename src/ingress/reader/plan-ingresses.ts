@@ -20,13 +20,26 @@ export interface IngressPlan extends RoutePlan {
 const ROUTES_MAX = 1000;
 
 /** Plans the routes of all Ingresses. @param heldBefore `holders.record()` of the last plan */
-export function planIngresses(ingresses: readonly Ingress[], cluster: ClusterView, heldBefore: Readonly<Record<string, string>> = {}): IngressPlan {
+export function planIngresses(
+  ingresses: readonly Ingress[],
+  cluster: ClusterView,
+  heldBefore: Readonly<Record<string, string>> = {},
+): IngressPlan {
   const all = ingresses.toSorted(byAge).map((ingress): ReadIngress => {
     const annotations = new Annotations(ingress.metadata?.annotations);
     const options = readOptions(annotations);
-    return { ingress, owner: ownerOf(ingress, 'networking.k8s.io/v1', 'Ingress'), annotations, options, hosts: hostsOf(ingress, options) };
+    return {
+      ingress,
+      owner: ownerOf(ingress, 'networking.k8s.io/v1', 'Ingress'),
+      annotations,
+      options,
+      hosts: hostsOf(ingress, options),
+    };
   });
-  const claims = all.map(({ ingress, hosts }) => ({ ingress, hosts: [...hosts, ...(ingress.spec?.tls ?? []).flatMap((one) => one.hosts ?? [])] }));
+  const claims = all.map(({ ingress, hosts }) => ({
+    ingress,
+    hosts: [...hosts, ...(ingress.spec?.tls ?? []).flatMap((one) => one.hosts ?? [])],
+  }));
   const holders = new HostHolders(claims, heldBefore);
   const tls = new IngressCertificates(all, holders, cluster);
   const served = new Set(all.flatMap(({ hosts }) => hosts));
@@ -38,28 +51,34 @@ export function planIngresses(ingresses: readonly Ingress[], cluster: ClusterVie
     problems.push(...annotationProblems(read));
     const isClosed = read.annotations.unmet.length > 0;
     if (read.options.isCanary && !isClosed && !isGuarded({ filters: guards })) return [];
-    const own = sizeOf(read) > ROUTES_MAX ? wholeHosts(read) : candidatesOf(read, isClosed ? { isClosed } : guards, cluster);
+    const own =
+      sizeOf(read) > ROUTES_MAX ? wholeHosts(read) : candidatesOf(read, isClosed ? { isClosed } : guards, cluster);
     const { httpsRedirect } = read.options;
     return own.map((one): Candidate => {
-      const redirectsToHttps = httpsRedirect === 'always' || (httpsRedirect === 'with-certificate' && tls.has(one.host));
+      const redirectsToHttps =
+        httpsRedirect === 'always' || (httpsRedirect === 'with-certificate' && tls.has(one.host));
       return { ...one, filters: { ...one.filters, redirectsToHttps } };
     });
   });
-  const routes = Array.from(Map.groupBy(candidates, ({ host }) => host), ([host, own]) => {
-    const tierOf = ({ owner }: Pick<Candidate, 'owner'>): number => holders.tierOf(host, owner.namespace ?? '');
-    const tiers = new Map(own.map((one) => [one, tierOf(one)]));
-    const { kept, losses } = inPrecedence(own, (one) => tiers.get(one) ?? 0);
-    const closers = all.filter(({ annotations, hosts }) => annotations.closesHosts && hosts.includes(host));
-    problems.push(...losses.flatMap((loss) => lossProblem(loss, tierOf(loss.loser) > tierOf(loss.winner))));
-    return kept.map((one) => {
-      if (one.problem !== undefined) problems.push({ owner: one.owner, reason: 'BackendNotFound', message: one.problem });
-      const closer = closers.find((read) => tierOf(read) === tierOf(one))?.owner;
-      if (closer === undefined || one.filters.isClosed === true) return routeOf(one);
-      const message = `Closed, since a guard of the Ingress ${closer.namespace}/${closer.name} for all of "${host}" cannot be followed`;
-      problems.push({ owner: one.owner, reason: 'AnnotationNotSupported', message });
-      return routeOf({ ...one, filters: { isClosed: true } });
-    });
-  }).flat();
+  const routes = Array.from(
+    Map.groupBy(candidates, ({ host }) => host),
+    ([host, own]) => {
+      const tierOf = ({ owner }: Pick<Candidate, 'owner'>): number => holders.tierOf(host, owner.namespace ?? '');
+      const tiers = new Map(own.map((one) => [one, tierOf(one)]));
+      const { kept, losses } = inPrecedence(own, (one) => tiers.get(one) ?? 0);
+      const closers = all.filter(({ annotations, hosts }) => annotations.closesHosts && hosts.includes(host));
+      problems.push(...losses.flatMap((loss) => lossProblem(loss, tierOf(loss.loser) > tierOf(loss.winner))));
+      return kept.map((one) => {
+        if (one.problem !== undefined)
+          problems.push({ owner: one.owner, reason: 'BackendNotFound', message: one.problem });
+        const closer = closers.find((read) => tierOf(read) === tierOf(one))?.owner;
+        if (closer === undefined || one.filters.isClosed === true) return routeOf(one);
+        const message = `Closed, since a guard of the Ingress ${closer.namespace}/${closer.name} for all of "${host}" cannot be followed`;
+        problems.push({ owner: one.owner, reason: 'AnnotationNotSupported', message });
+        return routeOf({ ...one, filters: { isClosed: true } });
+      });
+    },
+  ).flat();
   return { frontends: [INGRESS_FRONTEND], routes, certificates: tls.certificates, problems, holders };
 }
 
@@ -69,7 +88,14 @@ function sizeOf({ ingress, options }: ReadIngress): number {
 }
 
 function wholeHosts({ owner, hosts }: ReadIngress): Candidate[] {
-  const closed = { owner, written: '/', role: 'rule', match: { type: 'prefix', path: '/' }, filters: { isClosed: true }, backends: [] } as const;
+  const closed = {
+    owner,
+    written: '/',
+    role: 'rule',
+    match: { type: 'prefix', path: '/' },
+    filters: { isClosed: true },
+    backends: [],
+  } as const;
   return hosts.slice(0, ROUTES_MAX).map((host) => ({ ...closed, host }));
 }
 

@@ -16,7 +16,10 @@ const ROLES = ['rule', 'spare', 'fallback'];
  *
  * @param candidates oldest first
  */
-export function inPrecedence(candidates: readonly Candidate[], tierOf: (one: Candidate) => number): { kept: Candidate[]; losses: Loss[] } {
+export function inPrecedence(
+  candidates: readonly Candidate[],
+  tierOf: (one: Candidate) => number,
+): { kept: Candidate[]; losses: Loss[] } {
   const guards = candidates.filter((one) => isGuarded(one));
   const keyed = candidates.map((one) => ({
     one,
@@ -26,17 +29,25 @@ export function inPrecedence(candidates: readonly Candidate[], tierOf: (one: Can
       tierOf(one),
       ROLES.indexOf(one.role),
       Number(one.match.type !== 'exact'),
-      -weightOf(one, guards.filter((guard) => tierOf(guard) === tierOf(one))),
+      -weightOf(
+        one,
+        guards.filter((guard) => tierOf(guard) === tierOf(one)),
+      ),
       Number(!isGuarded(one)),
     ],
   }));
-  const sorted = keyed.toSorted((a, b) => a.key.map((part, index) => part - (b.key[index] ?? 0)).find((step) => step !== 0) ?? 0);
+  const sorted = keyed.toSorted(
+    (a, b) => a.key.map((part, index) => part - (b.key[index] ?? 0)).find((step) => step !== 0) ?? 0,
+  );
   const places = new Map<string, Candidate>();
   const kept: typeof keyed = [];
   const losses: Loss[] = [];
   for (const entry of sorted) {
     const { one, tier } = entry;
-    const above = tier === 0 || one.role === 'fallback' ? undefined : kept.find((other) => other.tier < tier && covers(other.one, one));
+    const above =
+      tier === 0 || one.role === 'fallback'
+        ? undefined
+        : kept.find((other) => other.tier < tier && covers(other.one, one));
     const winner = places.get(placeOf(one)) ?? above?.one;
     if (winner !== undefined) losses.push({ loser: one, winner });
     // An expression may leave some requests over.
@@ -72,5 +83,8 @@ function lengthOf({ match, written }: Candidate): number {
 function covers({ match }: Candidate, other: Candidate): boolean {
   const start = canonicalPath(literalPrefix(other.match));
   if (match.type === 'regex') return start.startsWith(canonicalPath(literalPrefix(match)));
-  return match.type === 'prefix' && (other.match.type === 'regex' ? start : withSlash(start)).startsWith(withSlash(canonicalPath(match.path)));
+  return (
+    match.type === 'prefix' &&
+    (other.match.type === 'regex' ? start : withSlash(start)).startsWith(withSlash(canonicalPath(match.path)))
+  );
 }

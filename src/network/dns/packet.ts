@@ -156,6 +156,25 @@ export function askedNames(bytes: Buffer): readonly string[] {
   );
 }
 
+/** RFC 6762 section 6.7: a plain resolver cannot tell that a name has moved, so it must ask again soon. */
+const ONE_SHOT_TTL_SECONDS = 10;
+
+/**
+ * The answer to a multicast query from another port than 5353, as Android sends them: a plain DNS answer with the query's id and
+ * questions (RFC 6762 section 6.7). A question for an IPv6 address gets one without records, so that the phone does not wait.
+ */
+export function encodeOneShotAnswer(query: Buffer, names: ReadonlyMap<string, string>): Buffer {
+  const { id, questions: all = [] } = dns.decode(query);
+  const questions = all.slice(0, 4);
+  const answers = questions.flatMap(({ name, type }): dns.Answer[] => {
+    const data = names.get(name.toLowerCase());
+    return data === undefined || !['A', 'ANY'].includes(type)
+      ? []
+      : [{ type: 'A', name, ttl: ONE_SHOT_TTL_SECONDS, data }];
+  });
+  return dns.encode({ type: 'response', id, flags: dns.AUTHORITATIVE_ANSWER, questions, answers });
+}
+
 /** Tells all who listen where names are; with a time to live of 0, that they are gone (RFC 6762 sections 10.1 and 10.2). */
 export function encodeNames(names: readonly (readonly [name: string, address: string])[], ttl: number): Buffer {
   const answers = names.map(([name, data]): dns.Answer => ({ type: 'A', name, ttl, data, flush: true }));

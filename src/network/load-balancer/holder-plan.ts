@@ -1,5 +1,5 @@
 import { holdsIpv4, parseIpv4Cidr } from '../../api/ipv4.ts';
-import { assignedAddresses, localNames } from '../../api/load-balancer.ts';
+import { assignedAddresses, localNames, nameHolders } from '../../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';
 import { internalAddress } from '../pod-routes.ts';
@@ -61,12 +61,13 @@ export function candidates(nodes: readonly Node[], own: OwnNetwork): ReadonlyMap
   return new Map((wanted.length > 0 ? wanted : near).map(({ name, address }) => [name, address]));
 }
 
-/** Addresses by their names in the home's network. A name that two Services want goes to the first by namespace. */
-export function namesOf(held: readonly PlannedAddress[], all: readonly Service[]): ReadonlyMap<string, string> {
-  const owners = new Map<string, Service>();
-  const place = ({ metadata }: Service): string => `${metadata?.namespace}/${metadata?.name}`;
-  for (const service of all.toSorted((a, b) => (place(a) < place(b) ? -1 : 1)))
-    for (const name of localNames(service)) if (!owners.has(name)) owners.set(name, service);
+/** The held addresses by their names in the home's network. */
+export function namesOf(
+  held: readonly PlannedAddress[],
+  all: readonly Service[],
+  nodes: readonly Node[],
+): ReadonlyMap<string, string> {
+  const owners = nameHolders(all, nodes);
   return new Map(
     held.flatMap(({ address, services }) =>
       services.flatMap((service) =>

@@ -1,9 +1,9 @@
-import { createSocket, type Socket } from 'node:dgram';
+import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { pause } from '../../process/pause.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
-import { askedNames, encodeNames } from '../dns/packet.ts';
+import { askedNames, encodeNames, encodeOneShotAnswer } from '../dns/packet.ts';
 
 export interface MulticastNamesOptions {
   /** This board's address on the home's network. */
@@ -51,10 +51,11 @@ export class MulticastNames {
     const { address, clock, log } = this.#options;
     const socket = createSocket({ type: 'udp4', reuseAddr: true });
     socket.on('error', (error) => log.warn('names of Services are not told to the home', { error }));
-    socket.on('message', (message) => {
+    socket.on('message', (message, sender) => {
+      const asked = new Set(askedNames(message));
+      if (sender.port !== PORT) return this.#answerOneShot(message, asked, sender);
       const nowMs = clock.monotonicMs();
       const isDue = (name: string): boolean => nowMs - (this.#told.get(name) ?? -REST_MS) >= REST_MS;
-      const asked = new Set(askedNames(message));
       const known = [...this.#names].filter(([name]) => asked.has(name) && isDue(name));
       for (const [name] of known) this.#told.set(name, nowMs);
       if (known.length > 0) this.#send(encodeNames(known, TTL_SECONDS));
@@ -72,6 +73,15 @@ export class MulticastNames {
     await untilAborted(signal);
     this.#socket = undefined;
     socket.close();
+  }
+
+  #answerOneShot(query: Buffer, asked: ReadonlySet<string>, { address, port }: RemoteInfo): void {
+    if (port === 0 || ![...asked].some((name) => this.#names.has(name))) return;
+    try {
+      this.#socket?.send(encodeOneShotAnswer(query, this.#names), port, address, () => undefined);
+    } catch {
+      // A question that can be read but not written again gets no answer.
+    }
   }
 
   #send(message: Buffer): void {

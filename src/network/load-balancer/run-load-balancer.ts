@@ -144,7 +144,7 @@ class LoadBalancer {
     await this.#holder.claim(claims, signal);
     const held = plan.filter(({ address }) => claims.get(address) === 'hold');
     this.#say(held);
-    void this.#names.set(namesOf(held, services), signal);
+    void this.#names.set(namesOf(held, services, nodes.lister.list()), signal);
   }
 
   /** This board's turn comes when all before it are dead. All are looked at, since several may die at once. */

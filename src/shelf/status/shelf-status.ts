@@ -3,6 +3,7 @@ import type { Node, NodeCondition } from '../../api/objects.ts';
 import { type Advice, adviceOf } from '../../health/health-rules.ts';
 import { ago } from './ago.ts';
 import { copyProblems } from './copy-problems.ts';
+import { certificateProblems } from './certificate-problems.ts';
 import { type Metrics, valueOf } from './metric-text.ts';
 import { mirrorProblems } from './mirror-problems.ts';
 import { podProblems } from './pod-problems.ts';
@@ -65,6 +66,7 @@ export function shelfStatus(shelf: Shelf): ShelfStatus {
       ...kubeconfigProblems(shelf),
       ...copyProblems(shelf),
       ...mirrorProblems(shelf),
+      ...certificateProblems(shelf),
       ...podProblems(shelf.pods),
     ],
   };

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Service } from '../../../src/api/objects.ts';
 import { notFound } from '../../../src/api/status.ts';
-import { configMaps, coreEvents, services } from '../../../src/client/resources.ts';
+import { configMaps, coreEvents, nodes, services } from '../../../src/client/resources.ts';
 import { createLoadBalancerController } from '../../../src/controller/services/load-balancer.ts';
 import { startCluster } from '../cluster.ts';
 
@@ -56,4 +56,32 @@ void t.test('Services without a class are left to MetalLB once it has a pool for
   pools = [{ spec: { autoAssign: false } }];
   await clock.advance(61_000);
   t.match(await addressOf('left'), /^192\.168\.1\.20/);
+});
+
+void t.test("a Service is warned of external addresses and names that are another's", async (t) => {
+  const cluster = startCluster(t, [
+    createLoadBalancerController({ whoHas: async () => undefined, apiNames: new Set(['192.168.1.50']) }),
+  ]);
+  const { client } = cluster;
+  client.onRequest = () => ({ items: [] });
+  const metadata = { namespace: 'kube-system', name: 'bramble-network' };
+  await client.create(configMaps, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata,
+    data: { loadBalancerAddresses: '192.168.1.200-192.168.1.209' },
+  });
+  await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'w2' } });
+  await client.create(services, door('w2'));
+  await client.create(services, door('fine'));
+  await client.create(services, {
+    ...door('api'),
+    spec: { externalIPs: ['192.168.1.50', '192.168.1.60'], ports: [{ port: 6443 }] },
+  });
+  await cluster.settle();
+  const warnings = (await client.list(coreEvents)).items.filter(({ type }) => type === 'Warning');
+  t.same(warnings.map(({ message = '' }) => message).toSorted(), [
+    'The external address 192.168.1.50 has no effect: it is an address of pods, of Services or of the API',
+    'w2.local is not announced to the home: it is the name of a board',
+  ]);
 });

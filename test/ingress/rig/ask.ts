@@ -34,9 +34,23 @@ export interface Answer {
 }
 
 /** Sends the path exactly as it is, one character a byte. */
-export async function ask(server: { address: string; port: number }, host: string, path: string, question: Question = {}): Promise<Answer> {
+export async function ask(
+  server: { address: string; port: number },
+  host: string,
+  path: string,
+  question: Question = {},
+): Promise<Answer> {
   const { method = 'GET', headers = {}, from = '127.0.0.1', isTls = false, ca, port = server.port } = question;
-  const options = { host: server.address, port, path, method, localAddress: from, agent: false, maxHeaderSize: 1 << 20, headers: { host, ...headers } };
+  const options = {
+    host: server.address,
+    port,
+    path,
+    method,
+    localAddress: from,
+    agent: false,
+    maxHeaderSize: 1 << 20,
+    headers: { host, ...headers },
+  };
   const tls = { servername: host, rejectUnauthorized: ca !== undefined, ...(ca === undefined ? {} : { ca }) };
   const sent = isTls ? secureRequest({ ...options, ...tls }) : request(options);
   const [response] = (await once(sent.end(), 'response')) as [IncomingMessage];

@@ -30,7 +30,9 @@ const { signal } = new AbortController();
 /** An app that answers with what it was asked. */
 export function echoing(app: string): RequestListener {
   return ({ url, method, headers, socket }: IncomingMessage, response: ServerResponse) =>
-    void response.end(JSON.stringify({ app, url, method, headers, serverName: (socket as TLSSocket).servername || undefined }));
+    void response.end(
+      JSON.stringify({ app, url, method, headers, serverName: (socket as TLSSocket).servername || undefined }),
+    );
 }
 
 /** Real HAProxy at a loopback address of its own, with the apps `a`, `b` and `c` in the namespaces `home` and `other`. */
@@ -53,7 +55,12 @@ export class EngineRig {
     };
     const haproxy = new Haproxy({ savedFile: join(folder, 'saved.json'), root: join(folder, 'run'), program, reload });
     const unconfined = (files: Files): Files =>
-      new Map(Array.from(files, ([name, text]) => [name, text.replaceAll(/^ {2}(user haproxy|group haproxy|chroot .*)\n/gm, '')]));
+      new Map(
+        Array.from(files, ([name, text]) => [
+          name,
+          text.replaceAll(/^ {2}(user haproxy|group haproxy|chroot .*)\n/gm, ''),
+        ]),
+      );
     this.folder = folder;
     this.haproxy = haproxy;
     this.engine = {
@@ -83,11 +90,19 @@ export class EngineRig {
   }
 
   /** Serves these Ingresses from now on. Gives the problems that would become Events. */
-  async serve(ingresses: readonly Ingress[], objects: readonly Known[] = [], more: Partial<Offer> = {}): Promise<Problem[]> {
+  async serve(
+    ingresses: readonly Ingress[],
+    objects: readonly Known[] = [],
+    more: Partial<Offer> = {},
+  ): Promise<Problem[]> {
     return this.servePlan((cluster) => planIngresses(ingresses, cluster), objects, more);
   }
 
-  async servePlan(read: (cluster: ClusterView) => RoutePlan, objects: readonly Known[] = [], more: Partial<Offer> = {}): Promise<Problem[]> {
+  async servePlan(
+    read: (cluster: ClusterView) => RoutePlan,
+    objects: readonly Known[] = [],
+    more: Partial<Offer> = {},
+  ): Promise<Problem[]> {
     const cluster = viewOf([...this.services, ...objects], this.address);
     const plan = read(cluster);
     const offered = await offerCertificates(plan, {
@@ -96,13 +111,22 @@ export class EngineRig {
       failure: () => undefined,
       nowMs: Date.now(),
     });
-    const { files, problems } = await this.#admission.admit(plan, { address: this.address, certificates: offered.certificates, ...more }, signal);
+    const { files, problems } = await this.#admission.admit(
+      plan,
+      { address: this.address, certificates: offered.certificates, ...more },
+      signal,
+    );
     await this.engine.apply(files, true, signal);
     return [...plan.problems, ...offered.problems, ...problems];
   }
 
   async get(host: string, path: string, question: Question = {}): Promise<Answer> {
-    return ask({ address: this.address, port: INGRESS_PORTS[question.isTls === true ? 'https' : 'http'] }, host, path, question);
+    return ask(
+      { address: this.address, port: INGRESS_PORTS[question.isTls === true ? 'https' : 'http'] },
+      host,
+      path,
+      question,
+    );
   }
 
   /** The answer in few words: `a /path` from an app, `302 LOCATION`, or the status alone. */

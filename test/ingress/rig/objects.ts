@@ -21,7 +21,10 @@ export interface Sketch {
 let made = 0;
 
 /** Each object is a second younger than the one made before it. */
-export function metadataOf(namespace: string, name: string): { namespace: string; name: string; uid: string; creationTimestamp: string } {
+export function metadataOf(
+  namespace: string,
+  name: string,
+): { namespace: string; name: string; uid: string; creationTimestamp: string } {
   made += 1;
   const creationTimestamp = new Date(Date.UTC(2026, 0, 1) + made * 1000).toISOString().replace('.000', '');
   return { namespace, name, uid: `uid-${made}`, creationTimestamp };
@@ -30,8 +33,13 @@ export function metadataOf(namespace: string, name: string): { namespace: string
 export function ingress(sketch: Sketch): Ingress {
   const { namespace = 'home', name = `ingress-${made}`, host = '', path = '/', pathType = 'Prefix' } = sketch;
   const full = (key: string): string => (key.includes('/') ? key : `nginx.ingress.kubernetes.io/${key}`);
-  const annotations = Object.fromEntries(Object.entries(sketch.annotations ?? {}).map(([key, value]) => [full(key), value]));
-  const rule = { ...(host === '' ? {} : { host }), http: { paths: [{ path, pathType, backend: backend(sketch.service ?? 'a', sketch.port) }] } };
+  const annotations = Object.fromEntries(
+    Object.entries(sketch.annotations ?? {}).map(([key, value]) => [full(key), value]),
+  );
+  const rule = {
+    ...(host === '' ? {} : { host }),
+    http: { paths: [{ path, pathType, backend: backend(sketch.service ?? 'a', sketch.port) }] },
+  };
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
@@ -60,21 +68,28 @@ export function slice(name: string, addresses: readonly string[], port: number):
 }
 
 export function secret(name: string, texts: Readonly<Record<string, string>>, namespace = 'home'): Secret {
-  const data = Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')]));
+  const data = Object.fromEntries(
+    Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+  );
   return { apiVersion: 'v1', kind: 'Secret', metadata: metadataOf(namespace, name), data };
 }
 
 export type Known = Service | EndpointSlice | Secret;
 
 /** A cluster of these objects, whose pods and Services are in 10.0.0.0/8. Later objects hide earlier ones of the same name. */
-export function viewOf(objects: readonly Known[], engineAddress = '192.0.2.10', names: Readonly<Record<string, string>> = {}): ClusterView {
+export function viewOf(
+  objects: readonly Known[],
+  engineAddress = '192.0.2.10',
+  names: Readonly<Record<string, string>> = {},
+): ClusterView {
   const find = (kind: string, namespace: string, name: string): Known | undefined =>
     objects.findLast((one) => one.kind === kind && one.metadata?.namespace === namespace && one.metadata.name === name);
   return {
     domain: 'cluster.local',
     engineAddress,
     service: (namespace, name) => find('Service', namespace, name) as Service | undefined,
-    slices: (_, name) => objects.filter((one): one is EndpointSlice => one.metadata?.labels?.['kubernetes.io/service-name'] === name),
+    slices: (_, name) =>
+      objects.filter((one): one is EndpointSlice => one.metadata?.labels?.['kubernetes.io/service-name'] === name),
     secret: (namespace, name) => find('Secret', namespace, name) as Secret | undefined,
     certificateNames: (namespace, name) => bundleOf(find('Secret', namespace, name) as Secret | undefined)?.altNames,
     addressOf: (name) => names[name],

@@ -43,7 +43,12 @@ function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
 
 async function isOpen(host: string, port: number): Promise<boolean> {
   const socket = connect({ host, port });
-  return once(socket, 'connect').then(() => true, () => false).finally(() => socket.destroy());
+  return once(socket, 'connect')
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
 }
 
 /** Runs with the release's own libraries, and with its own loader where it has brought one. */

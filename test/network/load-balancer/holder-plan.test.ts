@@ -80,7 +80,7 @@ void t.test(
     other.metadata = { ...other.metadata, namespace: 'zoo', annotations: { 'bramble/local-names': 'web.local' } };
     const all = [other, mail, web];
     const held = planHolders(all, () => [], ['c1']);
-    t.same(Object.fromEntries(namesOf(held, all)), {
+    t.same(Object.fromEntries(namesOf(held, all, [])), {
       'web.local': '10.0.0.1',
       'post.local': '10.0.0.2',
       'mail.local': '10.0.0.2',
@@ -88,3 +88,29 @@ void t.test(
     t.end();
   },
 );
+
+void t.test("namesOf() leaves a name to the older Service or to a route, and a board's name to nobody", (t) => {
+  const named = (namespace: string, ip: string, year: number, names: string, labels = {}): Service => ({
+    ...service('web', ip),
+    metadata: {
+      namespace,
+      name: 'web',
+      labels,
+      creationTimestamp: `${year}-01-01T00:00:00Z`,
+      annotations: { 'bramble/local-names': names },
+    },
+  });
+  const engine = { 'app.kubernetes.io/name': 'bramble-ingress' };
+  const all = [
+    named('aa', '10.0.0.1', 2026, 'w2.local,list.local,tv.local,own.local', engine),
+    named('zoo', '10.0.0.2', 2025, 'tv.local'),
+    named('kube-system', '10.0.0.3', 2027, 'list.local', engine),
+  ];
+  const names = namesOf(
+    planHolders(all, () => [], ['c1']),
+    all,
+    [node('w2', '10.0.0.22')],
+  );
+  t.same(Object.fromEntries(names), { 'own.local': '10.0.0.1', 'tv.local': '10.0.0.2', 'list.local': '10.0.0.3' });
+  t.end();
+});

@@ -42,6 +42,26 @@ void t.test('MulticastNames tells of new names, answers who asks, and says when 
   ask('somebody-else.local');
   ask('Bramble-Test.local');
   t.same(await next(), ['bramble-test.local 192.0.2.1 120']);
+  // Android asks from a port of its own, for both kinds of address at once, and listens nowhere else.
+  const phone = createSocket('udp4').bind(0, LOOPBACK);
+  t.teardown(() => phone.close());
+  await once(phone, 'listening');
+  phone.setMulticastInterface(LOOPBACK);
+  for (const [id, type] of [
+    [7, 'AAAA'],
+    [8, 'A'],
+  ] as const) {
+    const questions = [{ type, name: 'Bramble-Test.local', class: 'IN' as const }];
+    phone.send(dns.encode({ type: 'query', id, questions }), 5353, GROUP);
+    const [bytes] = (await once(phone, 'message', { signal: AbortSignal.timeout(10_000) })) as [Buffer];
+    const answer = dns.decode(bytes);
+    const record = { name: 'Bramble-Test.local', type: 'A', ttl: 10, class: 'IN', flush: false, data: '192.0.2.1' };
+    t.same(
+      [answer.id, answer.questions, answer.answers],
+      [id, questions, type === 'A' ? [record] : []],
+      `one-shot ${type}`,
+    );
+  }
   await names.set(new Map(), signal);
   t.same(await next(), ['bramble-test.local 192.0.2.1 0'], 'gone');
 });
