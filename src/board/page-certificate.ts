@@ -1,12 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { keyPairIn } from '../api/home-authority.ts';
 import { whyRenew } from '../bootstrap/board-certificates.ts';
 import { type BoardFiles, keyPair } from '../bootstrap/board-files.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { PageCertificate } from '../dashboard/dashboard-options.ts';
 import { PAGE_SUBJECT } from '../dashboard/messages.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
-import { HomeAuthority } from '../ingress/home-authority.ts';
+import { HomeAuthority, openHomeAuthority } from '../ingress/certificates/home-authority.ts';
 import { issue } from '../pki/pki.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
@@ -49,8 +50,11 @@ export function pageCertificate(options: Options): () => Promise<PageCertificate
 }
 
 async function renewed({ client, files, altNames, clock }: Options): Promise<PageCertificate> {
-  const authority = await new HomeAuthority(client, clock).open(AbortSignal.timeout(API_MS));
-  const wanted = { subject: { commonName: PAGE_SUBJECT }, altNames: [...new Set(altNames)] };
+  const secret = await openHomeAuthority(client, clock.nowMs(), AbortSignal.timeout(API_MS));
+  const [authority, home] = [keyPairIn(secret), new HomeAuthority(secret, clock)];
+  // One name outside the authority's constraints, such as an address, would void the whole certificate.
+  const signable = altNames.filter((name) => home.maySign(name));
+  const wanted = { subject: { commonName: PAGE_SUBJECT }, altNames: [...new Set(signable)] };
   const nowMs = clock.nowMs();
   let pem = (await readFileIfThere(pathOf(files))) ?? '';
   if (whyRenew(wanted, { certPem: pem, keyPem: pem, caPem: authority.certPem }, nowMs) !== undefined) {

@@ -10,7 +10,7 @@ import { CertificateKeeper } from './acme/certificate-keeper.ts';
 import { wantedCertificates } from './acme/certificate-plan.ts';
 import { ClusterCaches } from './caches/cluster-caches.ts';
 import { bundleOf } from './certificates/certificate-bundle.ts';
-import { createHomeAuthority, HomeAuthority } from './certificates/home-authority.ts';
+import { openHomeAuthority, HomeAuthority } from './certificates/home-authority.ts';
 import { offerCertificates, type OfferedCertificates } from './certificates/offer-certificates.ts';
 import { Admission } from './haproxy/admission.ts';
 import { planLocalNames } from './plan/local-names.ts';
@@ -109,7 +109,7 @@ export class RouteServer {
     const { client, clock } = this.#options;
     const secret =
       this.#caches.secret(HOME_AUTHORITY.namespace, HOME_AUTHORITY.name) ??
-      (await createHomeAuthority(client, clock.nowMs(), signal));
+      (await openHomeAuthority(client, clock.nowMs(), signal));
     if (this.#authority?.isIn(secret) !== true) this.#authority = new HomeAuthority(secret, clock);
     return offerCertificates(plan, {
       authority: this.#authority,

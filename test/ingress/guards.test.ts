@@ -164,11 +164,10 @@ for (const version of VERSIONS) {
         createServer({ maxHeaderSize: 1 << 20 }, ({ method, url, headers }, response) => {
           asked.push({ method, url, headers });
           const status = Number(/s=(\d+)/.exec(headers.cookie ?? '')?.[1] ?? 401);
-          if (status === 0) return void response.destroy();
           const cookies = [`one=${'1'.repeat(4000)}`, 'two=2'];
-          response
-            .writeHead(status, { 'remote-user': 'ada', 'set-cookie': cookies, 'www-authenticate': 'Bearer' })
-            .end('secret');
+          const answer = { 'remote-user': 'ada', 'set-cookie': cookies, 'www-authenticate': 'Bearer' };
+          if (status === 0) response.destroy();
+          else response.writeHead(status, answer).end('secret');
         }),
       );
       const login = {

@@ -63,11 +63,18 @@ export class HomeAuthority {
   }
 }
 
-/** Creates the authority's Secret, or reads it when another control board was faster. */
-export async function createHomeAuthority(client: ApiClient, nowMs: number, signal: AbortSignal): Promise<Secret> {
+/** Reads the authority's Secret. All control boards share one: the first to need it makes it. */
+export async function openHomeAuthority(client: ApiClient, nowMs: number, signal: AbortSignal): Promise<Secret> {
+  const read = async (): Promise<Secret> =>
+    client.get(secrets, HOME_AUTHORITY.namespace, HOME_AUTHORITY.name, { signal });
+  try {
+    return await read();
+  } catch (error) {
+    if (!isReason(error, 'NotFound')) throw error;
+  }
   const fresh = homeAuthoritySecret(await createConstrainedAuthority(HOME_AUTHORITY_NAME, HOME_DOMAINS, nowMs));
   return client.create(secrets, fresh, { signal }).catch(async (error: unknown) => {
-    if (!isReason(error, 'AlreadyExists')) throw error;
-    return client.get(secrets, HOME_AUTHORITY.namespace, HOME_AUTHORITY.name, { signal });
+    if (isReason(error, 'AlreadyExists')) return read();
+    throw error;
   });
 }

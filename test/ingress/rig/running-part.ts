@@ -56,7 +56,10 @@ export async function startPart(t: Test): Promise<RunningPart> {
     ending.abort();
     await running;
   };
-  t.teardown(async () => stop().finally(async () => rig.close()));
+  t.teardown(async () => {
+    await stop();
+    await rig.close();
+  });
   const answers: RunningPart['answers'] = async (wanted, host, question) =>
     until(async () => (await rig.say(host, '/', question).catch(String)) === wanted, 120_000, `${host} says ${wanted}`);
   return { rig, client, events, answers, stop };
