@@ -47,7 +47,7 @@ export function localNames({ metadata }: Service): readonly string[] {
 }
 
 /**
- * The Service that has each name. Boards' names are nobody's. The engines' names go first, since the engines leave out those of
+ * The Service that has each name. Boards' names and the page's usual one are nobody's. The engines' names go first, since the engines leave out those of
  * older Services; then the oldest Service has a name.
  */
 export function nameHolders(services: readonly Service[], nodes: readonly Node[]): ReadonlyMap<string, Service> {
@@ -62,6 +62,7 @@ export function nameHolders(services: readonly Service[], nodes: readonly Node[]
     youngestFirst.flatMap((service) => localNames(service).map((name) => [name, service] as const)),
   );
   for (const { metadata } of nodes) holders.delete(`${metadata?.name}.local`);
+  holders.delete('bramble.local');
   return holders;
 }
 

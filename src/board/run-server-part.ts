@@ -283,7 +283,7 @@ function ingressEngine({ files }: Board): Haproxy {
 
 async function ingress(board: Board, identity: string, signal: AbortSignal): Promise<void> {
   const { config, address } = board;
-  const { name: nodeName, clusterDomain, clusterCidr, serviceCidr, apiAddress } = config;
+  const { name: nodeName, clusterDomain, clusterCidr, serviceCidr, apiAddress, pageName } = config;
   const clusterRanges = [clusterCidr, serviceCidr, ...(apiAddress === undefined ? [] : [`${apiAddress}/32`])];
   const engine = ingressEngine(board);
   const client = localClient(board, 'floating-address', userAgent('ingress'));
@@ -292,7 +292,7 @@ async function ingress(board: Board, identity: string, signal: AbortSignal): Pro
   const recorder = createEventRecorder({ component: 'bramble-ingress', host: config.name, client, clock, log });
   try {
     await runIngress(
-      { client, nodeName, identity, address, clusterDomain, clusterRanges, engine, recorder, clock, log },
+      { client, nodeName, identity, address, clusterDomain, clusterRanges, pageName, engine, recorder, clock, log },
       signal,
     );
   } finally {

@@ -1,6 +1,7 @@
-import { CERTIFICATE_NOTES, type CertificateNote, HOME_AUTHORITY } from '../api/home-authority.ts';
-import { INGRESS_SERVICE, LOCAL_NAMES } from '../api/load-balancer.ts';
-import type { Ingress, Service } from '../api/objects.ts';
+import { CERTIFICATE_NOTES, type CertificateNote } from '../api/certificate-notes.ts';
+import { HOME_AUTHORITY } from '../api/home-authority.ts';
+import { INGRESS_SERVICE, isEngineService } from '../api/load-balancer.ts';
+import type { Ingress } from '../api/objects.ts';
 import { LastingEvents } from '../client/lasting-events.ts';
 import type { Doorbell } from '../process/doorbell.ts';
 import { runTogether } from '../process/run-together.ts';
@@ -10,35 +11,29 @@ import { CertificateKeeper } from './acme/certificate-keeper.ts';
 import { wantedCertificates } from './acme/certificate-plan.ts';
 import { ClusterCaches } from './caches/cluster-caches.ts';
 import { bundleOf } from './certificates/certificate-bundle.ts';
-import { openHomeAuthority, HomeAuthority } from './certificates/home-authority.ts';
+import { HomeAuthority, openHomeAuthority } from './certificates/home-authority.ts';
 import { offerCertificates, type OfferedCertificates } from './certificates/offer-certificates.ts';
+import { ServiceAnnotator } from './engine-service.ts';
+import type { GatewayCaches } from './gateway/gateway-caches.ts';
+import { GatewayPublisher } from './gateway/gateway-publisher.ts';
+import { planGateways } from './gateway/plan-gateways.ts';
 import { Admission } from './haproxy/admission.ts';
-import { planLocalNames } from './plan/local-names.ts';
-import { ownerOf, type Problem, type RoutePlan } from './plan/route-plan.ts';
+import { IngressPublisher } from './ingress-publisher.ts';
+import { mergedPlans, type Problem, type RoutePlan } from './plan/route-plan.ts';
 import { readSources } from './plan/sources.ts';
-import {
-  addressesOf,
-  annotateService,
-  createService,
-  engineService,
-  heldHosts,
-  HOST_HOLDERS,
-  publishEngine,
-  publishStatus,
-} from './publish-ingress.ts';
-import { type IngressPlan, planIngresses } from './reader/plan-ingresses.ts';
+import { planIngresses } from './reader/plan-ingresses.ts';
 import type { IngressOptions } from './run-ingress.ts';
 
 /** The objects that ask for routes. */
 export interface RouteSources {
   ingresses(): readonly Ingress[];
+  readonly gateways: Pick<GatewayCaches, 'objects' | 'isKnown'>;
 }
 
 /** A burst of changes is worked on once. */
 const SETTLE_MS = 200;
 const RETRY_MS = 5000;
-/** The Service of the engines has an address sooner, unless something is missing. */
-const ADDRESS_MS = 20_000;
+const PENDING_MS = 20_000;
 /** Certificates near their end, and Events of lasting problems must be repeated. */
 const AGAIN_MS = 10 * 60_000;
 const MESSAGE_LENGTH_MAX = 1000;
@@ -52,11 +47,12 @@ export class RouteServer {
   readonly #caches: ClusterCaches;
   readonly #admission: Admission;
   readonly #keeper: CertificateKeeper;
+  readonly #ingresses: IngressPublisher;
+  readonly #gateways: GatewayPublisher;
+  readonly #notes: ServiceAnnotator;
   readonly #told: LastingEvents;
   #authority: HomeAuthority | undefined;
   #served = '';
-  /** The annotations that this board wrote last. Boards may differ for a while, and must not overwrite each other without end meanwhile. */
-  #noted = { text: '', atMs: 0 };
 
   /** @param changed rung by whoever keeps the sources */
   constructor(options: IngressOptions, sources: RouteSources, changed: Doorbell) {
@@ -67,6 +63,9 @@ export class RouteServer {
     this.#caches = new ClusterCaches(options, () => changed.ring());
     this.#admission = new Admission(engine);
     this.#keeper = new CertificateKeeper({ client, identity, clock, log, onProblems: () => changed.ring() });
+    this.#ingresses = new IngressPublisher(options, this.#caches);
+    this.#gateways = new GatewayPublisher(options, this.#caches);
+    this.#notes = new ServiceAnnotator(client, clock);
     this.#told = new LastingEvents(recorder, clock);
   }
 
@@ -87,22 +86,32 @@ export class RouteServer {
 
   /** Gives after how long to look again, changed or not. */
   async #sync(signal: AbortSignal): Promise<number> {
-    const own = this.#sources.ingresses();
-    const plan = await this.#caches.planWith(
-      (cluster) => planIngresses(own, cluster, heldHosts(this.#service())),
+    const [own, objects, isKnown] = [
+      this.#sources.ingresses(),
+      this.#sources.gateways.objects(),
+      this.#sources.gateways.isKnown,
+    ];
+    const [ofIngresses, ofGateways] = await this.#caches.planWith(
+      (cluster) => [planIngresses(own, cluster, this.#ingresses.heldHosts()), planGateways(objects, cluster)] as const,
       signal,
     );
+    const plan = mergedPlans([ofIngresses, ofGateways]);
     this.#tell('plan', plan.problems);
     const offered = await this.#certificates(plan, signal);
     this.#tell('certificates', offered.problems);
-    await this.#apply(plan, offered, signal);
-    if (own.length === 0 && this.#service() === undefined) return AGAIN_MS;
-    await this.#publish(own, plan, offered.notes, signal);
-    return addressesOf(this.#service()).length > 0 ? AGAIN_MS : ADDRESS_MS;
-  }
-
-  #service(): Service | undefined {
-    return this.#caches.services.lister.get(INGRESS_SERVICE.namespace, INGRESS_SERVICE.name);
+    const refused = await this.#apply(plan, offered, signal);
+    this.#tell('engine', refused);
+    const published = [await this.#ingresses.publish(own, ofIngresses, signal)];
+    // With half of the objects, a Gateway would seem gone and lose its address.
+    if (isKnown) published.push(await this.#gateways.publish(ofGateways, objects, refused, signal));
+    this.#tell(
+      'address',
+      published.flatMap(({ problems }) => problems),
+    );
+    await this.#note(offered.notes, signal);
+    const failures = published.flatMap((one) => one.failures);
+    if (failures.length > 0) throw new AggregateError(failures, 'Some addresses or statuses are not written');
+    return published.some(({ isPending }) => isPending) ? PENDING_MS : AGAIN_MS;
   }
 
   async #certificates(plan: RoutePlan, signal: AbortSignal): Promise<OfferedCertificates> {
@@ -122,7 +131,8 @@ export class RouteServer {
     });
   }
 
-  async #apply(plan: RoutePlan, { certificates }: OfferedCertificates, signal: AbortSignal): Promise<void> {
+  /** Gives what the engine has refused. */
+  async #apply(plan: RoutePlan, { certificates }: OfferedCertificates, signal: AbortSignal): Promise<Problem[]> {
     const { engine, address, log } = this.#options;
     const { settings } = this.#caches;
     const acme = readAcmeSettings(settings);
@@ -135,59 +145,19 @@ export class RouteServer {
       { address, certificates, thumbprint, trustedProxies },
       signal,
     );
-    this.#tell('engine', problems);
     const text = JSON.stringify([...files]);
-    if (text === this.#served) return;
+    if (text === this.#served) return problems;
     await engine.apply(files, plan.routes.length > 0, signal);
     this.#served = text;
     log.info('serving routes', { routes: plan.routes.length, refused: problems.length });
+    return problems;
   }
 
-  async #publish(
-    own: readonly Ingress[],
-    plan: IngressPlan,
-    notes: readonly CertificateNote[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { client, nodeName, address, clock } = this.#options;
-    const [service, { frontends }] = [this.#service(), plan];
-    // A Service that is there may have been changed on purpose.
-    if (service === undefined) return createService(client, engineService(INGRESS_SERVICE.name, frontends), signal);
-    const node = this.#caches.nodes.lister.get('', nodeName);
-    if (node !== undefined)
-      await publishEngine(client, { service: INGRESS_SERVICE.name, frontends, node, address }, signal);
-    const wanted = [...new Set(plan.routes.map(({ host }) => host))].flatMap((host) => {
-      const holder = plan.holders.holderOf(host);
-      return holder === undefined
-        ? []
-        : { host, owner: ingressOwner(holder), since: holder.metadata?.creationTimestamp ?? '' };
-    });
-    const { names, problems } = planLocalNames(wanted, service, {
-      services: this.#caches.services.lister.list(),
-      nodes: this.#caches.nodes.lister.list(),
-    });
-    this.#tell('address', [...problems, ...this.#unreached(own, service)]);
-    const annotations = {
-      [LOCAL_NAMES]: names.join(),
-      [HOST_HOLDERS]: JSON.stringify(plan.holders.record()),
-      [CERTIFICATE_NOTES]: JSON.stringify(notes.slice(0, NOTES_MAX)),
-    };
-    const noted = { text: JSON.stringify([service.metadata?.uid, annotations]), atMs: clock.monotonicMs() };
-    const isNoted = noted.text === this.#noted.text && noted.atMs - this.#noted.atMs < AGAIN_MS / 2;
-    // Statuses go on whatever becomes of the annotations, and of each other.
-    const results = await Promise.allSettled([
-      annotateService(client, service, isNoted ? {} : annotations, signal),
-      ...own.map(async (ingress) => publishStatus(client, ingress, service, signal)),
-    ]);
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
-    if (!isNoted) this.#noted = noted;
-  }
-
-  #unreached(own: readonly Ingress[], service: Service): Problem[] {
-    const ageMs = this.#options.clock.nowMs() - Date.parse(service.metadata?.creationTimestamp ?? '');
-    if (addressesOf(service).length > 0 || !(ageMs > ADDRESS_MS)) return [];
-    const message = `No address yet: "kubectl -n ${INGRESS_SERVICE.namespace} describe service ${INGRESS_SERVICE.name}" says why`;
-    return own.map((ingress) => ({ owner: ingressOwner(ingress), reason: 'NoAddress', message }));
+  /** Leaves the troubles of certificates where `bramble status` reads them. */
+  async #note(notes: readonly CertificateNote[], signal: AbortSignal): Promise<void> {
+    const annotations = { [CERTIFICATE_NOTES]: JSON.stringify(notes.slice(0, NOTES_MAX)) };
+    for (const service of this.#caches.services.lister.list(INGRESS_SERVICE.namespace).filter(isEngineService))
+      await this.#notes.write(service, annotations, signal);
   }
 
   #tell(topic: string, problems: readonly Problem[]): void {
@@ -199,8 +169,4 @@ export class RouteServer {
     }));
     this.#told.say(topic, facts);
   }
-}
-
-function ingressOwner(ingress: Ingress): Problem['owner'] {
-  return ownerOf(ingress, 'networking.k8s.io/v1', 'Ingress');
 }

@@ -32,7 +32,7 @@ export function conflictWarnings(service: Service, owners: AddressOwners): Lasti
     const { namespace, name: other } = holder?.metadata ?? {};
     const why =
       holder === undefined
-        ? 'it is the name of a board'
+        ? "it is the name of a board or of the cluster's page"
         : isEngineService(holder)
           ? 'a route had it first'
           : `the Service ${namespace}/${other} is older`;

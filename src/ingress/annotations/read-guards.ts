@@ -13,8 +13,8 @@ import { readHtpasswd } from './htpasswd.ts';
 export interface GuardContext {
   readonly namespace: string;
   readonly cluster: ClusterView;
-  /** Whether some Ingress has the host. */
-  readonly isServed: (host: string) => boolean;
+  /** Whether some Ingress has the host. Absent for a Gateway's route, which cannot ask its own Gateway. */
+  readonly isServed?: (host: string) => boolean;
 }
 
 const LOGIN_URL = /^(https?):\/\/(\$\w+|[-.\w]+)(?::(\d{1,5}))?([/?]\S*)?$/i;
@@ -98,15 +98,17 @@ function loginServers(
 ): Servers {
   const number = Number(port ?? (protocol === 'https' ? 443 : 80));
   const engine = { servers: [`${cluster.engineAddress}:${INGRESS_PORTS[protocol]}`] };
-  if (OWN_HOST.test(host) || (host.endsWith('.local') && serviceNamed(host, cluster) === undefined && isServed(host)))
-    return engine;
+  if (OWN_HOST.test(host))
+    return isServed === undefined ? { servers: [], problem: 'name the Service, not $host' } : engine;
+  const isOwn = isServed?.(host) === true;
+  if (isOwn && host.endsWith('.local') && serviceNamed(host, cluster) === undefined) return engine;
   const [name = '', namespace = '', third] = host.split('.');
   const isShortName = third === undefined && cluster.service(namespace, name) !== undefined;
   const service = isShortName ? { namespace, name } : serviceNamed(host, cluster);
   if (service !== undefined) return serviceServers({ ...service, port: number }, cluster);
   // The name server goes first: otherwise anybody could answer for a login service outside by an Ingress with its name.
   const outside = outsideServers(host, number, cluster);
-  return outside.problem !== undefined && isServed(host) ? engine : outside;
+  return outside.problem !== undefined && isOwn ? engine : outside;
 }
 
 function readSignIn(annotations: Annotations): Template | undefined {

@@ -9,6 +9,7 @@ import type { Log } from '../../process/log.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { bundleOf } from '../certificates/certificate-bundle.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';
+import type { NameOwners } from '../plan/local-names.ts';
 import { NamedSecrets } from './named-secrets.ts';
 import { OutsideNames, type OutsideNamesOptions } from './outside-names.ts';
 
@@ -19,6 +20,8 @@ export interface ClusterCachesOptions extends Pick<OutsideNamesOptions, 'resolve
   readonly clusterDomain: string;
   /** The ranges of pods and of Services, and the API's floating address as a range of one. */
   readonly clusterRanges: readonly string[];
+  /** The `.local` name of the cluster's own page. */
+  readonly pageName: string;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -67,6 +70,10 @@ export class ClusterCaches {
   /** The ConfigMap with the network's settings. */
   get settings(): Readonly<Record<string, string>> {
     return this.#settings.lister.list()[0]?.data ?? {};
+  }
+
+  nameOwners(): NameOwners {
+    return { services: this.services.lister.list(), nodes: this.nodes.lister.list(), pageName: this.#options.pageName };
   }
 
   /** A Secret of type TLS, or one that the last plan asked for. */

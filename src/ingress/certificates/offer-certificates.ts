@@ -1,4 +1,5 @@
-import { type CertificateNote, endText, HOME_AUTHORITY } from '../../api/home-authority.ts';
+import { type CertificateNote, endText } from '../../api/certificate-notes.ts';
+import { HOME_AUTHORITY } from '../../api/home-authority.ts';
 import type { OfferedCertificate } from '../haproxy/admission.ts';
 import type { Certificate, Problem, RoutePlan } from '../plan/route-plan.ts';
 import type { Bundle } from './certificate-bundle.ts';
@@ -59,7 +60,7 @@ export async function offerCertificates(plan: RoutePlan, sources: CertificateSou
 }
 
 function troubleOf(
-  { host, secret }: Certificate,
+  { frontend, host, secret }: Certificate,
   isServed: boolean,
   sources: CertificateSources,
 ): { problem?: Omit<Problem, 'owner'>; note?: CertificateNote } {
@@ -77,6 +78,6 @@ function troubleOf(
   const outside = `The home's authority may not sign "${host}": "bramble home-authority replace --domain DOMAIN" makes one that may`;
   if (secret === '') return isServed ? {} : { problem: { reason: 'CertificateNotSigned', message: outside } };
   const meanwhile = isServed ? "Another certificate, or the home's own, serves meanwhile" : outside;
-  const message = `No certificate from the Secret "${name}": ${why ?? 'it has none with its key'}. ${meanwhile}`;
+  const message = `No certificate from the Secret "${name}": ${why ?? 'it has none with its key'}${frontend === '' ? '' : `. ${meanwhile}`}`;
   return { problem: { reason: 'CertificateNotFound', message }, ...(why === undefined ? {} : { note }) };
 }

@@ -75,7 +75,9 @@ function corsRules(config: ConfigFiles, cors: Cors): string[] {
   const isAny = origins.includes('*');
   const patterns = isAny
     ? ['.']
-    : origins.map((origin) => `^${escapeRegex(origin).replace(String.raw`\*`, '[-.a-z0-9]+')}$`);
+    : origins.map(
+        (origin) => `^${escapeRegex(origin).replace(String.raw`\*`, origin.endsWith('*') ? '.+' : '[-.a-z0-9]+')}$`,
+      );
   const set = (name: string, value: string): string =>
     `http-after-response set-header Access-Control-${name} ${value} if ${has('origin')}`;
   const orAsked = (value: string, variable: string): string =>
@@ -100,7 +102,13 @@ function corsRules(config: ConfigFiles, cors: Cors): string[] {
 function serverLines(backend: Backend, { affinity, redirect }: Filters): string[] {
   const { servers, protocol, serverName, statusWithoutServers = 503 } = backend;
   if (redirect !== undefined) return [];
-  if (servers.length === 0) return [answer(statusWithoutServers, 'The Service behind this page has no pods.')];
+  if (servers.length === 0)
+    return [
+      answer(
+        statusWithoutServers,
+        statusWithoutServers === 503 ? 'The Service behind this page has no pods.' : 'This page has no backend.',
+      ),
+    ];
   const hasName = serverName !== undefined && (protocol === 'https' || protocol === 'h2');
   const options = `${PROTOCOL_OPTIONS[protocol]}${hasName ? ' sni var(txn.server_name)' : ''}`;
   const attributes = affinity?.attributes.map((attribute) => ` attr ${quoted(attribute)}`).join('');

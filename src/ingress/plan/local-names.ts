@@ -10,6 +10,13 @@ export interface WantedName {
   readonly since: string;
 }
 
+/** Those who have names in the home already. */
+export interface NameOwners {
+  readonly services: readonly Service[];
+  readonly nodes: readonly Node[];
+  readonly pageName: string;
+}
+
 /**
  * Chooses the hosts under `.local` that are announced with an engine's address. A board's name is nobody else's, and a Service
  * keeps its name against a newer route. A name that is announced already stays.
@@ -19,7 +26,7 @@ export interface WantedName {
 export function planLocalNames(
   wanted: readonly WantedName[],
   own: Service | undefined,
-  { services, nodes }: { readonly services: readonly Service[]; readonly nodes: readonly Node[] },
+  { services, nodes, pageName }: NameOwners,
 ): { names: string[]; problems: Problem[] } {
   const announced = new Set(own === undefined ? [] : localNames(own));
   const others = services.filter((service) => service !== own && assignedAddresses(service).length > 0);
@@ -34,6 +41,7 @@ export function planLocalNames(
     let why: string | undefined;
     if (!isLocalName(host)) why = 'devices look up only one word before ".local"';
     else if (nodes.some(({ metadata }) => `${metadata?.name}.local` === host)) why = 'it is the name of a board';
+    else if (host === pageName) why = "it is the name of the cluster's page";
     else if (older !== undefined && !announced.has(host))
       why = `the Service ${older.namespace}/${older.name} had it first`;
     if (why === undefined) names.add(host);

@@ -159,6 +159,7 @@ export interface Backend {
 /** A host's wish for HTTPS. */
 export interface Certificate {
   readonly owner: Owner;
+  /** `` while the host is not served, for want of this certificate. */
   readonly frontend: string;
   /** `` is for clients that name no host with a certificate. */
   readonly host: string;
@@ -185,4 +186,14 @@ export function byAge(a: KubeObject, b: KubeObject): number {
 export function ownerOf({ metadata }: KubeObject, apiVersion: string, kind: string): Owner {
   const { namespace = '', name = '', uid = '' } = metadata ?? {};
   return { apiVersion, kind, namespace, name, uid };
+}
+
+/** One plan of several whose frontends differ. */
+export function mergedPlans(plans: readonly RoutePlan[]): RoutePlan {
+  return {
+    frontends: plans.flatMap(({ frontends }) => frontends),
+    routes: plans.flatMap(({ routes }) => routes),
+    certificates: plans.flatMap(({ certificates }) => certificates),
+    problems: plans.flatMap(({ problems }) => problems),
+  };
 }

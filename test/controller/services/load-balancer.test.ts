@@ -82,6 +82,6 @@ void t.test("a Service is warned of external addresses and names that are anothe
   const warnings = (await client.list(coreEvents)).items.filter(({ type }) => type === 'Warning');
   t.same(warnings.map(({ message = '' }) => message).toSorted(), [
     'The external address 192.168.1.50 has no effect: it is an address of pods, of Services or of the API',
-    'w2.local is not announced to the home: it is the name of a board',
+    "w2.local is not announced to the home: it is the name of a board or of the cluster's page",
   ]);
 });

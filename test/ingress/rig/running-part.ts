@@ -49,7 +49,7 @@ export async function startPart(t: Test): Promise<RunningPart> {
     clusterRanges: ['10.244.0.0/16'],
     resolve: async () => ['10.244.1.5'],
   };
-  const board = { nodeName: 'c1', identity: 'c1', address: rig.address, engine: rig.engine };
+  const board = { nodeName: 'c1', pageName: 'bramble.local', identity: 'c1', address: rig.address, engine: rig.engine };
   const ending = new AbortController();
   const running = runIngress({ ...cluster, ...board, client, recorder, clock, log: silentLog }, ending.signal);
   const stop = async (): Promise<void> => {

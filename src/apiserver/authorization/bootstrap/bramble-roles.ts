@@ -63,6 +63,14 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
   clusterRole('bramble:ingress', [
     allow('get list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
     allow('update', 'networking.k8s.io', 'ingresses/status'),
+    allow('list watch', 'apiextensions.k8s.io', 'customresourcedefinitions'),
+    allow('list watch', 'gateway.networking.k8s.io', 'gatewayclasses gateways grpcroutes httproutes referencegrants'),
+    allow(
+      'update',
+      'gateway.networking.k8s.io',
+      'gatewayclasses/status gateways/status grpcroutes/status httproutes/status',
+    ),
+    allow('list watch', 'core', 'namespaces'),
     allow('get list watch', 'core', 'nodes secrets services'),
     // Certificates of public authorities, where Ingresses want them.
     allow('create update', 'core', 'secrets'),
@@ -97,9 +105,9 @@ export const BRAMBLE_NAMESPACED_ROLES: readonly Role[] = [
   role('kube-system', 'bramble:agent-settings', [allow('get list watch', 'core', 'configmaps', ['bramble-network'])]),
   role('kube-system', 'bramble:control-keys', [allow('get', 'core', 'secrets', ['bramble-control-keys'])]),
   role('kube-system', 'bramble:ingress', [
-    allow('create', 'core', 'services'),
-    allow('patch', 'core', 'services', ['bramble-ingress']),
-    allow('create update', 'discovery.k8s.io', 'endpointslices'),
+    // One Service for all Ingresses, and one for each Gateway.
+    allow('create delete patch update', 'core', 'services'),
+    allow('create delete update', 'discovery.k8s.io', 'endpointslices'),
     ...lockRules('bramble-acme'),
   ]),
   role('kube-system', 'bramble:page', [allow('create delete get list update', 'core', 'secrets')]),

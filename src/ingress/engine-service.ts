@@ -1,22 +1,22 @@
 import { INGRESS_SERVICE } from '../api/load-balancer.ts';
-import type { EndpointSlice, Ingress, Node, Service } from '../api/objects.ts';
+import type { EndpointSlice, Node, Service } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { publishSlice } from '../client/publish-slice.ts';
-import { endpointSlices, ingresses, services } from '../client/resources.ts';
-import type { Frontend } from './plan/route-plan.ts';
+import { endpointSlices, services } from '../client/resources.ts';
+import type { Clock } from '../process/clock.ts';
+import type { Frontend, Problem } from './plan/route-plan.ts';
 
-/** The annotation of the engines' Service that records which namespace holds each host, as JSON. */
-export const HOST_HOLDERS = 'bramble/host-holders';
-
-/** The record of host holders; empty when it is missing or broken. */
-export function heldHosts(service: Service | undefined): Readonly<Record<string, string>> {
-  try {
-    return { ...(JSON.parse(service?.metadata?.annotations?.[HOST_HOLDERS] ?? '{}') as Record<string, string>) };
-  } catch {
-    return {};
-  }
+/** The outcome of publishing addresses and statuses. */
+export interface Published {
+  readonly problems: readonly Problem[];
+  /** The errors of writes that must be tried again. */
+  readonly failures: readonly unknown[];
+  /** Something waits for time to pass. */
+  readonly isPending: boolean;
 }
+
+const REWRITE_MS = 5 * 60_000;
 
 /**
  * The Service that leads to a frontend. It has no selector: each board with an engine adds its own endpoint. By the policy Local
@@ -44,16 +44,34 @@ export async function createService(client: ApiClient, service: Service, signal:
   });
 }
 
-/** Writes the annotations that differ. */
-export async function annotateService(
-  client: ApiClient,
-  service: Service,
-  annotations: Readonly<Record<string, string>>,
-  signal: AbortSignal,
-): Promise<void> {
-  const { namespace = '', name = '', annotations: found = {} } = service.metadata ?? {};
-  if (Object.entries(annotations).every(([key, value]) => found[key] === value)) return;
-  await client.patch(services, { namespace, name }, { type: 'merge', body: { metadata: { annotations } } }, { signal });
+/**
+ * Writes annotations that differ. Boards may disagree for a while, as during an upgrade, and must not overwrite each other without
+ * end: so a board repeats its own last word only after some minutes.
+ */
+export class ServiceAnnotator {
+  readonly #client: ApiClient;
+  readonly #clock: Clock;
+  readonly #written = new Map<string, { readonly text: string; readonly atMs: number }>();
+
+  constructor(client: ApiClient, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  async write(service: Service, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
+    const { namespace = '', name = '', uid = '', annotations: found = {} } = service.metadata ?? {};
+    const [text, atMs] = [JSON.stringify(annotations), this.#clock.monotonicMs()];
+    for (const [key, last] of this.#written) if (atMs - last.atMs > REWRITE_MS) this.#written.delete(key);
+    if (this.#written.get(uid)?.text === text) return;
+    if (Object.entries(annotations).some(([key, value]) => found[key] !== value))
+      await this.#client.patch(
+        services,
+        { namespace, name },
+        { type: 'merge', body: { metadata: { annotations } } },
+        { signal },
+      );
+    this.#written.set(uid, { text, atMs });
+  }
 }
 
 /** Puts this board's engine behind the Service. The slice goes with its Node. */
@@ -87,22 +105,6 @@ export async function publishEngine(
     .get(endpointSlices, namespace, name, { signal, resourceVersion: '0' })
     .catch(() => undefined);
   await publishSlice(client, wanted, found, signal);
-}
-
-/** Writes into the Ingress where it is reached, unless that is there. Whichever board is first does it for all. */
-export async function publishStatus(
-  client: ApiClient,
-  ingress: Ingress,
-  service: Service | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  const wanted = addressesOf(service).map((ip) => ({ ip }));
-  const found = (ingress.status?.loadBalancer?.ingress ?? []).map(({ ip }) => ({ ip }));
-  if (JSON.stringify(wanted) === JSON.stringify(found)) return;
-  const status = { loadBalancer: wanted.length === 0 ? {} : { ingress: wanted } };
-  await client.update(ingresses, { ...ingress, status }, { subresource: 'status', signal }).catch((error: unknown) => {
-    if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) throw error; // the change causes another round
-  });
 }
 
 /** The addresses at which the home reaches the Service. */
