@@ -82,7 +82,7 @@ export class OptionalKind<T extends KubeObject> {
   #isServed(): boolean {
     const [definition] = this.#definition.lister.list();
     const hasVersion = definition?.spec.versions.some(({ name, served }) => name === this.#resource.version && served);
-    return hasVersion === true && isConditionTrue(definition, 'Established');
+    return definition !== undefined && hasVersion === true && isConditionTrue(definition, 'Established');
   }
 }
 

@@ -95,16 +95,22 @@ for (const { name, start, refusal, skip } of AUTHORITIES) {
         const chunks: Buffer[] = [];
         for await (const chunk of request) chunks.push(chunk as Buffer);
         const { fqdn, value } = JSON.parse(Buffer.concat(chunks).toString('utf8')) as { fqdn: string; value: string };
-        if (request.url === '/home/present') records.set(fqdn, [value]);
+        const isKnown = request.headers.authorization === `Basic ${Buffer.from('ada:p@ss').toString('base64')}`;
+        if (!isKnown) response.statusCode = 401;
+        else if (request.url === '/home/present') records.set(fqdn, [value]);
+        else if (request.url === '/home/cleanup') records.delete(fqdn);
         response.end();
       })();
     }).listen(0, '127.0.0.1');
     await once(hook, 'listening');
     t.teardown(() => hook.close());
     const world = await open(t, await start({ records: (name) => records.get(name) ?? [] }));
-    const dnsHook = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/home/`;
+    const dnsHook = `http://ada:p%40ss@127.0.0.1:${(hook.address() as AddressInfo).port}/home/`;
+    await world.keep('home/all', '*.example.org', { dnsHook: dnsHook.replace('p%40ss', 'wrong') });
+    t.match(world.keeper.problemOf('home/all'), /^the DNS hook at http:..127.0.0.1:\d+ did not write .* HTTP 401$/);
     await world.keep('home/all', '*.example.org', { dnsHook });
     t.equal(world.keeper.problemOf('home/all'), undefined);
     t.same(namesIn(await world.client.get(secrets, 'home', 'all')), ['*.example.org']);
+    t.equal(records.size, 0, 'the records are cleared away');
   });
 }

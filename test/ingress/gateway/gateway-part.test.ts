@@ -16,7 +16,7 @@ void t.test(
   'runIngress() serves Gateways once their definitions are installed, and cleans up behind them',
   { skip },
   async (t) => {
-    const { rig, client, answers } = await startPart(t);
+    const { rig, client, answers } = await startPart(t, () => new Date(Date.now() - 3_600_000));
     await until(() =>
       client.calls.some(({ verb, plural }) => verb === 'watch' && plural === 'customresourcedefinitions'),
     );
@@ -57,15 +57,12 @@ void t.test(
     const [service, ...more] = await own();
     t.same([service?.metadata?.annotations?.[LOCAL_NAMES], more], ['tv.local', []]);
     await answers('a /', 'tv.local', { port: Number(service?.spec?.ports?.[0]?.targetPort) });
-    const old = { ...service?.metadata, creationTimestamp: '2026-01-01T00:00:00Z' };
-    client.seed(services, {
-      ...service,
-      metadata: old,
-      status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } },
-    } as Service);
+    const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
+    const key = { namespace: 'kube-system', name: service?.metadata?.name ?? '' };
+    await client.patch(services, key, { type: 'merge', body: { status } }, { subresource: 'status' });
     await until(
       async () =>
-        (await client.get(gateways, 'home', 'door')).status?.conditions?.every(({ status }) => status === 'True') ===
+        (await client.get(gateways, 'home', 'door')).status?.conditions?.every((one) => one.status === 'True') ===
         true,
     );
     t.has((await client.get(httpRoutes, 'home', 'tv')).status, {

@@ -28,9 +28,9 @@ const clock: Clock = {
 };
 
 /** The part as board c1 runs it, with real HAProxy and a fake API. Every outside name resolves to an address of a pod. */
-export async function startPart(t: Test): Promise<RunningPart> {
+export async function startPart(t: Test, now = (): Date => new Date()): Promise<RunningPart> {
   const rig = await EngineRig.open('3.0');
-  const client = createFakeApiClient();
+  const client = createFakeApiClient(now);
   client.seed(ingressClasses, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'IngressClass',
