@@ -1,4 +1,5 @@
 import { configVariables } from '../../src/settings/shelf-inventory.ts';
+import { annotationsPage } from './annotations-page.ts';
 import { commandsPage } from './commands-page.ts';
 import { settingsPage } from './settings-page.ts';
 
@@ -6,6 +7,7 @@ import { settingsPage } from './settings-page.ts';
 export function generatedFiles(): Readonly<Record<string, string>> {
   return {
     'docs/settings.md': settingsPage(),
+    'docs/annotations.md': annotationsPage(),
     'docs/commands.md': commandsPage(),
     'ansible/roles/bramble/files/variables.txt': `${configVariables().join('\n')}\n`,
   };

@@ -14,15 +14,30 @@ import { createFakeApiClient } from '../../fake/api-client.ts';
 void t.test('three boards order as one, wait as a rate limit asks, and keep the first cause', async (t) => {
   let nowMs = Date.now();
   const root = await createAuthority('Root', nowMs);
-  const own = await issue({ authority: root, subject: { commonName: 'x' }, altNames: ['127.0.0.1'], usages: ['server'], nowMs, lifetimeMs: 86_400_000 });
+  const own = await issue({
+    authority: root,
+    subject: { commonName: 'x' },
+    altNames: ['127.0.0.1'],
+    usages: ['server'],
+    nowMs,
+    lifetimeMs: 86_400_000,
+  });
   let orders = 0;
   const server = createServer({ cert: own.certPem, key: own.keyPem }, (_, response) => {
     orders += 1;
-    const refusal = orders === 1 ? { detail: 'port 80 is closed' } : { type: 'urn:ietf:params:acme:error:rateLimited', detail: 'too many' };
+    const refusal =
+      orders === 1
+        ? { detail: 'port 80 is closed' }
+        : { type: 'urn:ietf:params:acme:error:rateLimited', detail: 'too many' };
     response.writeHead(429, { 'retry-after': '7200' }).end(JSON.stringify(refusal));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const settings = { email: 'me@home', directory: `https://127.0.0.1:${(server.address() as AddressInfo).port}/`, dnsHook: '', authority: root.certPem };
+  const settings = {
+    email: 'me@home',
+    directory: `https://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    dnsHook: '',
+    authority: root.certPem,
+  };
   // The wall clock moves by hand; the keepers look every few milliseconds. Time stands still for Leases, so none runs out.
   const clock: Clock = {
     nowMs: () => nowMs,
@@ -31,7 +46,9 @@ void t.test('three boards order as one, wait as a rate limit asks, and keep the 
   };
   const client = createFakeApiClient();
   const stop = new AbortController();
-  const keepers = ['c1', 'c2', 'c3'].map((identity) => new CertificateKeeper({ client, identity, clock, log: silentLog, onProblems: () => undefined }));
+  const keepers = ['c1', 'c2', 'c3'].map(
+    (identity) => new CertificateKeeper({ client, identity, clock, log: silentLog, onProblems: () => undefined }),
+  );
   for (const keeper of keepers) await keeper.thumbprint(stop.signal);
   for (const keeper of keepers) keeper.want([{ secret: 'home/blog', hosts: ['blog.example.org'] }], settings);
   const running = Promise.all(keepers.map(async (keeper) => keeper.run(stop.signal)));

@@ -62,8 +62,7 @@ void t.test(
     await client.patch(services, key, { type: 'merge', body: { status } }, { subresource: 'status' });
     await until(
       async () =>
-        (await client.get(gateways, 'home', 'door')).status?.conditions?.every((one) => one.status === 'True') ===
-        true,
+        (await client.get(gateways, 'home', 'door')).status?.conditions?.every((one) => one.status === 'True') === true,
     );
     t.has((await client.get(httpRoutes, 'home', 'tv')).status, {
       parents: [{ controllerName: GATEWAY_CONTROLLER, conditions: [{ type: 'Accepted', status: 'True' }] }],
