@@ -1,3 +1,4 @@
+import { CERTIFICATE_NOTES } from '../api/certificate-notes.ts';
 import {
   HOME_AUTHORITY,
   HOME_AUTHORITY_NAME,
@@ -5,12 +6,13 @@ import {
   homeAuthoritySecret,
   keyPairIn,
 } from '../api/home-authority.ts';
+import { INGRESS_SERVICE } from '../api/load-balancer.ts';
 import type { Secret } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
 import { dns1123Subdomain } from '../api/validation/names.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { secrets } from '../client/resources.ts';
+import { secrets, services } from '../client/resources.ts';
 import { permittedDomains } from '../pki/name-constraints.ts';
 import { createConstrainedAuthority } from '../pki/pki.ts';
 
@@ -57,6 +59,12 @@ export async function replaceHomeAuthority(
   // Devices list authorities by name, and their owner has to tell this one from the last.
   const authority = await createConstrainedAuthority(`${HOME_AUTHORITY_NAME} ${rfc3339(nowMs)}`, domains, nowMs);
   const fresh = homeAuthoritySecret(authority);
+  // The engines note again what still holds. Where none runs, the old authority's note would stay for ever.
+  const body = { metadata: { annotations: { [CERTIFICATE_NOTES]: null } } };
+  if (before !== undefined && domainsIn(before).length === 0)
+    await client.patch(services, INGRESS_SERVICE, { type: 'merge', body }).catch((error: unknown) => {
+      if (!isReason(error, 'NotFound')) throw error;
+    });
   if (before === undefined) await client.create(secrets, fresh);
   else await client.update(secrets, { ...before, data: fresh.data ?? {} });
   return { certPem: authority.certPem, domains };

@@ -80,6 +80,8 @@ for (const version of VERSIONS) {
         ingress({ host: 'list.test', path: '/setup', pathType: 'ImplementationSpecific', annotations: ONLY_NINE }),
         ingress({ host: 'list.test', path: '/?(a|b|c|.*)', annotations: { 'use-regex': 'true' } }),
         ingress({ host: 'list.test', path: '/files(.*)', annotations: { 'rewrite-target': '/static/$1' } }),
+        ingress({ host: 'list.test', path: '/my%20files', pathType: 'ImplementationSpecific', annotations: ONLY_NINE }),
+        ingress({ host: 'list.test', path: '/ops/.*', pathType: 'ImplementationSpecific', annotations: ONLY_NINE }),
         ingress({ host: 'deny.test', annotations: { 'denylist-source-range': '127.0.0.9' } }),
         ingress({}),
       ]);
@@ -98,6 +100,8 @@ for (const version of VERSIONS) {
         '/admin/%0a',
         '/b%c3%bccher',
         '/setup.php',
+        '/my%20files/x',
+        '/ops/x',
         'http://list.test/admin',
       ];
       for (const path of spellings) t.equal(await rig.say('list.test', path), '403', path);

@@ -145,3 +145,23 @@ void t.test('readHtpasswd() names the lines that it cannot use, without their co
   ]);
   t.end();
 });
+
+void t.test('planIngresses() leaves out an Ingress beyond a limit, and closes its paths if it has a guard', (t) => {
+  const outcome = (one: Ingress): unknown[] => {
+    const { routes, problems } = planIngresses([one], cluster);
+    return [
+      ...routes.map(({ filters, match }) => `${filters.isClosed} ${match.path.slice(0, 8)}`),
+      ...problems.map(({ reason }) => reason),
+    ];
+  };
+  const path = `/admin/${'['.repeat(500_000)}`;
+  t.same(outcome(ingress({ path, annotations: { 'use-regex': 'true' } })), ['RouteNotUsable']);
+  t.same(outcome(ingress({ path, annotations: { 'use-regex': 'true', 'denylist-source-range': '10.0.0.1' } })), [
+    'true /admin/',
+    'RouteNotUsable',
+  ]);
+  const aliases = Array.from({ length: 1001 }, (_, i) => `${i}.test`).join();
+  t.same(outcome(ingress({ annotations: { 'server-alias': aliases } })), ['RouteNotUsable']);
+  t.same(outcome(ingress({ annotations: { canary: 'true' } })), ['RouteNotUsable']);
+  t.end();
+});

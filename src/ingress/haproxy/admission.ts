@@ -1,4 +1,4 @@
-import { escapeRegex, literalPrefix } from '../plan/path-text.ts';
+import { closingMatch } from '../plan/path-text.ts';
 import { isGuarded, type Owner, type Problem, type Route, type RoutePlan } from '../plan/route-plan.ts';
 import type { Files, IngressEngine } from './engine.ts';
 import type { EngineOptions } from './frontend-section.ts';
@@ -112,13 +112,5 @@ function partsOf({ routes }: RoutePlan, { certificates }: Offer): Part[] {
 /** The stand-in for a refused route. A guarded one goes on refusing all that it might have matched; an open one is left out. */
 function closed(route: Route): Route | undefined {
   if (!isGuarded(route)) return undefined;
-  const { type } = route.match;
-  const path = Array.from(literalPrefix(route.match)).slice(0, 500).join('');
-  const isWhole = type !== 'regex' && path === route.match.path;
-  return {
-    ...route,
-    match: isWhole ? { type, path } : { type: 'regex', path: escapeRegex(path) },
-    filters: { isClosed: true },
-    backends: [],
-  };
+  return { ...route, match: closingMatch(route.match), filters: { isClosed: true }, backends: [] };
 }

@@ -1,4 +1,4 @@
-import { canonicalPath, withSlash } from '../plan/path-text.ts';
+import { canonicalPath, decodedPattern, withSlash } from '../plan/path-text.ts';
 import { type Frontend, isGuarded, type Route, type ValueMatch } from '../plan/route-plan.ts';
 import { backendName } from './backend-section.ts';
 import { answer, type ConfigFiles, has, IS, pathRegex, quoted } from './words.ts';
@@ -171,7 +171,7 @@ function conditionOf({ host, match }: Route, reading: Reading): string {
   const { type, path, method, headers = [], queries = [] } = match;
   const flags = reading.ignoresCase ? '-i --' : '--';
   const byPath = {
-    regex: `{ var(txn.${reading.text}) -m reg -- ${pathRegex(path)} }`,
+    regex: `{ var(txn.${reading.text}) -m reg -- ${pathRegex(decodedPattern(path))} }`,
     exact: `{ var(txn.${reading.path}) -m str ${flags} ${quoted(canonicalPath(path))} }`,
     prefix: `{ var(txn.${reading.path}),concat(/) -m beg ${flags} ${quoted(withSlash(canonicalPath(path)))} }`,
   };

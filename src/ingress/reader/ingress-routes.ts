@@ -3,7 +3,7 @@ import type { Ingress } from '../../api/objects.ts';
 import type { Annotations } from '../annotations/annotations.ts';
 import type { RouteOptions } from '../annotations/read-options.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';
-import { escapeRegex } from '../plan/path-text.ts';
+import { escapeRegex, literalPrefix } from '../plan/path-text.ts';
 import {
   type Backend,
   type Filters,
@@ -113,8 +113,9 @@ function matchOf(path: string, pathType: string, { isRegex }: RouteOptions, hasG
   if (pathType === 'Exact') return { type: 'exact', path };
   if (isRegex) return { type: 'regex', path };
   if (pathType === 'Prefix' || !hasGuard || path.endsWith('/')) return { type: 'prefix', path };
-  // In ingress-nginx such a guard on `/admin` also covers `/admin.php`. Expressions without `use-regex` are plain text there, too.
-  return { type: 'regex', path: escapeRegex(path) };
+  // In ingress-nginx such a guard on `/admin` also covers `/admin.php`. And `/admin/.*` is an expression there once any Ingress of
+  // the host has `use-regex`, so all that it might mean is guarded.
+  return { type: 'regex', path: escapeRegex(/[$(*+?[|]/.test(path) ? literalPrefix({ type: 'regex', path }) : path) };
 }
 
 function rewriteOf({ type, path }: Match, written: string, { rewrite, filters }: RouteOptions): Filters {

@@ -9,15 +9,13 @@ import { byAge, isGuarded, ownerOf, type Problem, type Route, type RoutePlan } f
 import { HostHolders, wildcardOf } from './host-holders.ts';
 import { IngressCertificates } from './ingress-certificates.ts';
 import { type Candidate, candidatesOf, hostsOf, INGRESS_FRONTEND, type ReadIngress } from './ingress-routes.ts';
+import { closedCandidates, limitPassed } from './ingress-limits.ts';
 import { inPrecedence, type Loss } from './precedence.ts';
 
 /** The plan of all Ingresses, and who holds their hosts. */
 export interface IngressPlan extends RoutePlan {
   readonly holders: HostHolders;
 }
-
-/** Bounds the work and the memory that one Ingress can ask for. */
-const ROUTES_MAX = 1000;
 
 /** Plans the routes of all Ingresses. @param heldBefore `holders.record()` of the last plan */
 export function planIngresses(
@@ -47,12 +45,12 @@ export function planIngresses(
   const problems = [...tls.problems];
   const candidates = all.flatMap((read) => {
     const guards = readGuards(read.annotations, { namespace: read.owner.namespace ?? '', cluster, isServed });
-    if (sizeOf(read) > ROUTES_MAX) read.annotations.unmet.push(`more than ${ROUTES_MAX} paths`);
-    problems.push(...annotationProblems(read));
     const isClosed = read.annotations.unmet.length > 0;
-    if (read.options.isCanary && !isClosed && !isGuarded({ filters: guards })) return [];
-    const own =
-      sizeOf(read) > ROUTES_MAX ? wholeHosts(read) : candidatesOf(read, isClosed ? { isClosed } : guards, cluster);
+    const limit = limitPassed(read, guards);
+    problems.push(...readingProblems(read, limit));
+    if (read.options.isCanary) return [];
+    if (limit !== undefined) return isClosed || isGuarded({ filters: guards }) ? closedCandidates(read) : [];
+    const own = candidatesOf(read, isClosed ? { isClosed } : guards, cluster);
     const { httpsRedirect } = read.options;
     return own.map((one): Candidate => {
       const redirectsToHttps =
@@ -82,28 +80,15 @@ export function planIngresses(
   return { frontends: [INGRESS_FRONTEND], routes, certificates: tls.certificates, problems, holders };
 }
 
-function sizeOf({ ingress, options }: ReadIngress): number {
-  const paths = (ingress.spec?.rules ?? []).reduce((sum, { http }) => sum + (http?.paths.length ?? 1), 0);
-  return paths * (1 + options.aliases.length);
-}
-
-function wholeHosts({ owner, hosts }: ReadIngress): Candidate[] {
-  const closed = {
-    owner,
-    written: '/',
-    role: 'rule',
-    match: { type: 'prefix', path: '/' },
-    filters: { isClosed: true },
-    backends: [],
-  } as const;
-  return hosts.slice(0, ROUTES_MAX).map((host) => ({ ...closed, host }));
-}
-
-function annotationProblems({ owner, annotations: { ignored, unmet }, options }: ReadIngress): Problem[] {
+function readingProblems(
+  { owner, annotations: { ignored, unmet }, options }: ReadIngress,
+  limit: string | undefined,
+): Problem[] {
+  const why = options.isCanary ? 'canary Ingresses are not supported; an HTTPRoute can weigh backends' : limit;
   const messages = {
     AnnotationIgnored: ignored.length > 0 && `No effect here: ${ignored.join(', ')}`,
     AnnotationNotSupported: unmet.length > 0 && `Closed (503), since this cannot be followed: ${unmet.join(', ')}`,
-    RouteNotUsable: options.isCanary && 'Canary Ingresses are not supported: an HTTPRoute can weigh backends',
+    RouteNotUsable: why !== undefined && `Not served: ${why}`,
   };
   return Object.entries(messages).flatMap(([reason, message]) => (message === false ? [] : { owner, reason, message }));
 }

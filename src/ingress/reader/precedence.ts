@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { canonicalPath, literalPrefix, withSlash } from '../plan/path-text.ts';
 import { isGuarded } from '../plan/route-plan.ts';
 import type { Candidate } from './ingress-routes.ts';
@@ -76,7 +77,7 @@ function weightOf(one: Candidate, guards: readonly Candidate[]): number {
 }
 
 function lengthOf({ match, written }: Candidate): number {
-  if (match.type === 'regex') return written.length;
+  if (match.type === 'regex') return Buffer.byteLength(written);
   return Math.max(1, withSlash(canonicalPath(written)).replaceAll(/%../g, '%').length - 1);
 }
 

@@ -1,4 +1,5 @@
 import { isIpv4 } from '../../api/ipv4.ts';
+import type { AnnouncedNames } from './announced-names.ts';
 import type { DnsRecord } from './packet.ts';
 
 /** Settings of the ConfigMap with the network's: a name and its addresses on each line. */
@@ -11,15 +12,17 @@ const TTL = 30;
 export class HomeNames {
   readonly #records: ReadonlyMap<string, readonly string[]>;
   readonly #forwarders: ReadonlyMap<string, readonly string[]>;
+  readonly #announced: AnnouncedNames | undefined;
 
-  constructor(settings: Readonly<Record<string, string>> = {}) {
+  constructor(settings: Readonly<Record<string, string>> = {}, announced?: AnnouncedNames) {
+    this.#announced = announced;
     this.#records = addressesByName(settings[HOME_SETTINGS.records] ?? '');
     this.#forwarders = addressesByName(settings[HOME_SETTINGS.forwarders] ?? '');
   }
 
   /** Records of a name that the home gives itself, none when it has none of this type; undefined for all other names. */
   lookup(name: string, type: string): readonly DnsRecord[] | undefined {
-    const addresses = this.#records.get(name.toLowerCase());
+    const addresses = this.#records.get(name.toLowerCase()) ?? this.#announced?.addressesOf(name.toLowerCase());
     if (addresses === undefined) return undefined;
     return type === 'A' || type === 'ANY' ? addresses.map((data) => ({ type: 'A', name, ttl: TTL, data })) : [];
   }

@@ -9,6 +9,7 @@ import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { runHealth } from '../health.ts';
+import { AnnouncedNames } from './announced-names.ts';
 import { Answerer } from './answerer.ts';
 import { ClusterZone } from './cluster-zone.ts';
 import { runDnsServer } from './dns-server.ts';
@@ -73,19 +74,22 @@ export async function runDns(options: DnsOptions, signal: AbortSignal): Promise<
   const started = Promise.race([filled.promise, clock.sleepMs(STARTUP_MS, signal).catch(() => undefined)]);
   const upstream = new Upstream({ resolvers, clock });
   const settings = createInformer(options.client, configMaps, { ...SETTINGS, clock, log });
-  let home = new HomeNames();
+  const announced = new AnnouncedNames(options.services.lister, options.nodes.lister);
+  let home = new HomeNames({}, announced);
   settings.onChange((_, now) => {
-    home = new HomeNames(now?.data);
+    home = new HomeNames(now?.data, announced);
   });
   const forward = createForwarders(clock);
   const answerer = new Answerer({ zone, upstream, home: () => home, forward, isReady: () => isReady, started });
   const fill = async (signal: AbortSignal): Promise<void> => {
     const stop = followServices(zone, options);
+    const stopForgetting = options.services.onChange(() => announced.forget());
     await Promise.all([options.services.synced(signal), options.endpointSlices.synced(signal)]).catch(() => undefined);
     isReady = !signal.aborted;
     filled.resolve();
     await untilAborted(signal);
     stop();
+    stopForgetting();
   };
   const serve = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {

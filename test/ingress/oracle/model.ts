@@ -38,7 +38,7 @@ function matches({ form, path: own }: Wish, path: string): boolean {
 
 /** The longest path wins; an open expression counts as no longer than any guard of a more specific path. */
 function lengthOf(wish: Wish, others: readonly Wish[]): number {
-  const own = wish.form === 'prefix' ? Buffer.byteLength(wish.path) : (wish.sketch.path?.length ?? 0);
+  const own = Buffer.byteLength(wish.sketch.path ?? '');
   if (wish.form !== 'regex' || wish.guard !== 'none') return own;
   const literal = ({ form, path }: Wish): string => (form === 'refused' ? `${path}/` : path);
   const guards = others.filter(
