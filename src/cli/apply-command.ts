@@ -42,7 +42,7 @@ function planLines({ differences, unknown, steps }: SettingsPlan): readonly stri
     ...(differences.some(({ setting }) => setting === 'api')
       ? ['Kubeconfigs must name the new address afterwards.']
       : []),
-    ...unknown.map((why) => `Not compared: ${why}.`),
+    ...[...new Set(unknown)].map((why) => `Not compared: ${why}.`),
   ];
 }
 

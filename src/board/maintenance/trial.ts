@@ -25,7 +25,7 @@ export function upgradeFolder({ board }: Place): string {
 
 /** config.yaml as the owner's machine may see it. */
 export async function configWithoutToken({ board }: Place): Promise<string> {
-  return (await readFile(board.files.config, 'utf8')).replace(TOKEN_LINE, '');
+  return `${(await readFile(board.files.config, 'utf8')).replace(TOKEN_LINE, '').trimEnd()}\n`;
 }
 
 /** The running trial, and the last that failed, from the files of trial.sh. */

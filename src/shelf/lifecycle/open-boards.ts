@@ -29,16 +29,9 @@ const ANSWER_MS = 60_000;
 const STATE_MS = 20_000;
 const ANSWER_BYTES_MAX = 16 * 2 ** 20;
 
-/**
- * A link to each Node of the cluster. Links go to the boards directly, so they outlast a restart of the API servers.
- * @throws Error when the kubeconfig has no client certificate: a token is never shown to a worker
- */
+/** A link to each Node of the cluster. Links go to the boards directly, so they outlast a restart of the API servers. */
 export async function openBoards(client: ApiClient, config: ClientConfig): Promise<readonly BoardLink[]> {
   const identity = await config.load();
-  if (identity.cert === undefined || identity.key === undefined || identity.ca === undefined)
-    throw new Error(
-      "this takes a kubeconfig with a client certificate and the cluster's authority, as `bramble kubeconfig` prints",
-    );
   const { items } = await client.list(nodes);
   return items.map(({ metadata, status }) => {
     const name = metadata?.name ?? '';
@@ -85,6 +78,11 @@ export function linkTo(board: BoardAddress, identity: ClientIdentity): BoardLink
 }
 
 async function request(board: BoardAddress, identity: ClientIdentity, call: Call): Promise<string> {
+  // A token is never shown to a board: a worker could pass it on.
+  if (identity.cert === undefined || identity.key === undefined || identity.ca === undefined)
+    throw new Error(
+      "boards take only a kubeconfig with a client certificate and the cluster's authority, as `bramble kubeconfig` prints",
+    );
   const { name, host, port } = board;
   const { method, path, json, release, timeoutMs = ANSWER_MS } = call;
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();

@@ -40,7 +40,7 @@ const NEVER = new AbortController().signal;
 export async function knowBoards(links: readonly BoardLink[]): Promise<readonly KnownBoard[]> {
   const answers = await Promise.allSettled(links.map(async (link) => ({ link, state: await link.state() })));
   const silent = answers.flatMap((one) => (one.status === 'rejected' ? [errorText(one.reason)] : []));
-  if (silent.length > 0) throw new Error(`nothing was changed: ${silent.join('; ')}`);
+  if (silent.length > 0) throw new Error(`nothing was changed: ${[...new Set(silent)].join('; ')}`);
   return answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
 }
 
