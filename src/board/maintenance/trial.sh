@@ -98,7 +98,7 @@ undo() {
     cat "$trial/id"
     echo "$1"
     journalctl --quiet --no-pager --output=cat --since="@$(cat "$trial/since")" --unit='bramble-*' |
-      grep -iE 'error|fail' | grep -v '^bramble-.*service: \|"level":"\?\(warn\|info\|debug\)' | cut -c 1-300 | tail -n 3
+      grep -iE 'error|fail' | grep -v '^bramble-[^ ]*: \|"level":"\?\(warn\|info\|debug\)' | cut -c 1-300 | uniq | tail -n 3
   } >"$home/undone" 2>/dev/null || true
   end_trial
   stop_timer
