@@ -12,7 +12,7 @@ const TIMEOUT_MS = 2_500;
 const GAP_MS = 1_500;
 
 /** Seconds that outages lasted, by the times at which failed requests were sent. */
-export function secondsAway(failedMs: readonly number[]): number {
+function secondsAway(failedMs: readonly number[]): number {
   const sorted = failedMs.toSorted((a, b) => a - b);
   const gaps = sorted.map((ms, i) => ms - (sorted[i - 1] ?? Number.NEGATIVE_INFINITY));
   return Math.round(gaps.reduce((sum, gap) => sum + (gap < GAP_MS ? gap : EVERY_MS), 0) / 100) / 10;
