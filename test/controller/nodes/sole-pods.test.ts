@@ -89,6 +89,7 @@ void t.test('a pod that was released does not start from the disk of its old boa
 
 void t.test('nor does a pod that its board has ended in good order', LONG, async (t) => {
   const shelf = await startShelf(t);
+  shelf.releases = false;
   await shelf.world.api.delete(pods, POD, { gracePeriodSeconds: 30 });
   await shelf.pass(30);
   shelf.world.hasMajority = false;

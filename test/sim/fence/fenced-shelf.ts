@@ -16,6 +16,8 @@ export class FencedShelf {
   readonly world: World;
   /** Where the next pod is made; any board unless set. */
   nextBoard: string | undefined = 'w1';
+  /** False while the controller takes the pod's board for ready, and so leaves a deleted pod to it. */
+  releases = true;
   readonly #release: SolePodRelease;
 
   constructor(seed: number, options: Pick<World, 'watchdogSeconds' | 'isRough'>) {
@@ -79,7 +81,7 @@ export class FencedShelf {
   async #control(): Promise<void> {
     const { api, random } = this.world;
     const [pod] = (await api.list(pods)).items;
-    if (pod !== undefined) return isDeleting(pod) ? this.#release.release(pod, NEVER) : undefined;
+    if (pod !== undefined) return isDeleting(pod) && this.releases ? this.#release.release(pod, NEVER) : undefined;
     // As sole-pod-watch.ts: requests for pods that are gone are withdrawn.
     const body = { metadata: { annotations: null } };
     for (const name of NAMES) await api.patch(nodes, { namespace: '', name }, { type: 'merge', body });
