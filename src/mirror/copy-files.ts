@@ -1,10 +1,10 @@
-import { mkdir, open, rm, stat } from 'node:fs/promises';
+import { mkdir, open, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MirrorCopy } from '../api/mirror-record.ts';
 import type { CopyNote } from '../api/mirror-rules.ts';
 import { syncFolder } from '../host/disk.ts';
 import { exec, execAny } from '../host/exec.ts';
-import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
+import { writeFileAtomic } from '../host/file.ts';
 
 const SLOW_CARD_MS = 10 * 60_000;
 const BLOCK_BYTES = 4096;
@@ -23,16 +23,20 @@ export class CopyFiles {
     this.image = join(this.#dir, 'image');
   }
 
-  /** Whether the disk on which the copy was placed is mounted where it was. */
+  /** Whether the disk on which the copy was placed is mounted where it was, and can be read. */
   async hasDisk(): Promise<boolean> {
-    return (await readFileIfThere(join(this.#copy.path, '.disk')))?.trim() === this.#copy.disk;
+    return (await readFile(join(this.#copy.path, '.disk'), 'utf8').catch(() => '')).trim() === this.#copy.disk;
   }
 
-  /** Undefined when the note, the image or the whole disk is missing. */
+  /** Undefined when the note, the image or the whole disk is missing or unreadable: such a copy is never used. */
   async readNote(): Promise<CopyNote | undefined> {
-    const text = (await this.hasDisk()) ? await readFileIfThere(join(this.#dir, 'note.json')) : undefined;
-    if (text === undefined || (await stat(this.image).catch(() => undefined)) === undefined) return undefined;
-    return JSON.parse(text) as CopyNote;
+    try {
+      await stat(this.image);
+      const note = JSON.parse(await readFile(join(this.#dir, 'note.json'), 'utf8')) as CopyNote;
+      return (await this.hasDisk()) ? note : undefined;
+    } catch {
+      return undefined;
+    }
   }
 
   /** Settles when the note would outlive a pulled plug. */

@@ -15,6 +15,7 @@ import { clearDaemonFolder } from '../../src/mirror/volume-mount.ts';
 import { issue } from '../../src/pki/pki.ts';
 import { callByLine } from '../../src/wire/line-call.ts';
 import { boardsTree, writeQemu } from './boards-tree.ts';
+import { ForgetfulDisk } from './forgetful-disk.ts';
 import { startTestCluster } from '../apiserver/test-cluster.ts';
 import { clientAs } from '../controller/real-cluster.ts';
 import { freePort } from '../fake/free-port.ts';
@@ -34,9 +35,10 @@ export interface LoopbackShelf {
   /** Waits until the volume is closed. */
   unmount(board: string, volume: string): Promise<void>;
   image(board: string, volume: string): string;
+  disk(board: string): ForgetfulDisk;
   /** Signals the board's part and its daemons. */
   signal(board: string, signal: 'SIGSTOP' | 'SIGCONT'): void;
-  /** Kills the board's part and its daemons, and forgets its mounts. */
+  /** Kills the board's part and its daemons, and forgets its mounts and unflushed writes. */
   pull(board: string): Promise<void>;
   plug(board: string): void;
   /** The process group of the board's part and its daemons. */
@@ -62,18 +64,20 @@ export function enterOwnMounts(): void {
   process.exit(spawnSync('unshare', argv, { stdio: 'inherit', env }).status ?? 1);
 }
 
-/** Starts the shelf. Call enterOwnMounts() first. */
-export async function startShelf(names: readonly string[]): Promise<LoopbackShelf> {
+/** Starts the shelf. Call enterOwnMounts() first. @param diskMib gives each board a ForgetfulDisk; else a plain folder */
+export async function startShelf(names: readonly string[], diskMib?: number): Promise<LoopbackShelf> {
   const cluster = await startTestCluster();
   const port = await freePort();
   const env = { ...process.env, PATH: `${await writeQemu(join(cluster.folder, 'bin'))}:${process.env['PATH']}` };
   const dirOf = (board: string): string => join(cluster.folder, board);
   const client = clientAs(cluster, cluster.admin);
   const hostOf = (board: string): string => `127.0.0.${names.indexOf(board) + 2}`;
+  const diskOf = (board: string): ForgetfulDisk => new ForgetfulDisk(join(dirOf(board), 'disk'));
   const boards: Node[] = [];
   for (const name of names) {
     const path = join(dirOf(name), 'disk');
     await mkdir(path, { recursive: true });
+    if (diskMib !== undefined) await diskOf(name).create(diskMib);
     const subject = { commonName: `system:node:${name}`, organizations: ['system:nodes'] };
     const { authority } = cluster;
     const pair = await issue({
@@ -84,7 +88,7 @@ export async function startShelf(names: readonly string[]): Promise<LoopbackShel
       nowMs: Date.now(),
     });
     const files = { 'ca.crt': cluster.ca, 'node.crt': pair.certPem, 'node.key': pair.keyPem, 'disk/.disk': name };
-    for (const [file, text] of Object.entries(files)) await writeFile(join(dirOf(name), file), text);
+    for (const [file, text] of Object.entries(files)) await writeFile(join(dirOf(name), file), text, { flush: true });
     const annotations = { [NODE_DISK]: JSON.stringify({ id: name, path, bytes: 2 ** 40 - boards.length }) };
     const status = {
       addresses: [{ type: 'InternalIP', address: hostOf(name) }],
@@ -137,6 +141,7 @@ export async function startShelf(names: readonly string[]): Promise<LoopbackShel
       await shelf.untilClosed(volume);
     },
     image: (board, volume) => join(dirOf(board), 'disk/.mirrors', volume, 'image'),
+    disk: diskOf,
     group(board) {
       const pid = running.get(board)?.pid;
       if (pid === undefined) throw new Error(`${board} is off`);
@@ -152,6 +157,7 @@ export async function startShelf(names: readonly string[]): Promise<LoopbackShel
       }
       running.delete(board);
       await clearDaemonFolder(join(dirOf(board), 'run'));
+      if (diskMib !== undefined) await diskOf(board).restart();
     },
     plug(board) {
       const argv = [
@@ -166,6 +172,7 @@ export async function startShelf(names: readonly string[]): Promise<LoopbackShel
     },
     async close() {
       await Promise.all(names.map(async (board) => shelf.pull(board)));
+      for (const board of names) await diskOf(board).remove();
       client.close();
       await cluster.close();
     },

@@ -1,10 +1,16 @@
-import { readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withRecord } from '../../src/api/mirror-record.ts';
+import { MIRROR_RUN_DIR, withRecord } from '../../src/api/mirror-record.ts';
 import { release, type Verdict } from '../../src/api/mirror-rules.ts';
+import type { Pod } from '../../src/api/objects.ts';
 import { readMirror, type SeenVolume } from '../../src/client/read-mirror.ts';
 import { persistentVolumes } from '../../src/client/resources.ts';
 import { exec, execAny } from '../../src/host/exec.ts';
+import { mountTmpfs } from '../../src/host/mount.ts';
+import { mirroredVolumePlugin } from '../../src/kubelet/volumes/mirrored-volume.ts';
+import type { ClaimedVolume, VolumeHost } from '../../src/kubelet/volumes/volume-plugin.ts';
+import { systemClock } from '../../src/process/clock.ts';
 import { until } from '../rack/harness.ts';
 import { enterOwnMounts, startShelf, WAIT, whyNoShelf } from './loopback-shelf.ts';
 import { NumberedWriter } from './numbered-writer.ts';
@@ -15,7 +21,7 @@ const { default: t } = await import('tap');
 t.setTimeout(300_000);
 
 void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_000 }, async (t) => {
-  const shelf = await startShelf(['a', 'b']);
+  const shelf = await startShelf(['a', 'b'], 128);
   t.teardown(async () => shelf.close());
   const volume = await shelf.create('32Mi');
   const change = async (rule: (seen: SeenVolume) => Verdict): Promise<void> => {
@@ -104,4 +110,22 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await hasAll(await shelf.mount('a', volume), writer, 'the newest copy wins, and repairs the other without a pod');
   await shelf.unmount('a', volume);
   await areIdentical('a clean close leaves identical copies');
+
+  // The kubelet finds the part below /run, which is this namespace's own.
+  const rootDir = join(shelf.image('a', volume), '../../../..');
+  await mountTmpfs('/run');
+  await symlink(join(rootDir, 'run'), MIRROR_RUN_DIR);
+  const plugin = mirroredVolumePlugin({ rootDir, clock: systemClock } as VolumeHost);
+  const pod = { metadata: { namespace: 'default', name: 'db', uid: 'db' } } as Pod;
+  const claimed = { volume: await shelf.client.get(persistentVolumes, '', volume), isReadOnly: false } as ClaimedVolume;
+  folder = await plugin.setupVolume(pod, claimed, WAIT.signal);
+  await hasAll(folder, writer, "the kubelet's plugin mounts it for a pod");
+  await plugin.teardown(folder, WAIT.signal);
+  await shelf.untilClosed(volume);
+
+  const key = { namespace: '', name: volume };
+  await shelf.client.patch(persistentVolumes, key, { type: 'merge', body: { status: { phase: 'Released' } } }, { subresource: 'status' });
+  await shelf.client.delete(persistentVolumes, key);
+  await until('both boards have left', async () => (await shelf.record(volume)).copies.length === 0, WAIT);
+  t.same(['a', 'b'].filter((board) => existsSync(shelf.image(board, volume))), [], 'a deleted volume leaves no image');
 });

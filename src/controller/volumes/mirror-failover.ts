@@ -13,7 +13,7 @@ import { runTogether } from '../../process/run-together.ts';
 import { type CreateController, queuedController } from '../controller.ts';
 import { readyStatus } from '../nodes/node-health.ts';
 import { MirrorCaches } from './mirror-facts.ts';
-import { isFencedOff, type MirrorFacts, nextRecord } from './mirror-plan.ts';
+import { isFencedOff, isStranded, type MirrorFacts, nextRecord } from './mirror-plan.ts';
 import { deleteReleased } from './provisioned-volumes.ts';
 
 /** For the time that a board has been away, and for Events that would end. */
@@ -35,9 +35,10 @@ export const createMirrorFailover: CreateController = (context) => {
       const claimed = caches
         .volumesOf(pod)
         .map((volume) => (volume?.metadata?.name === seen.volume.metadata?.name ? seen.volume : volume));
-      if (!isFencedOff(pod, caches.nodes.lister.get('', pod.spec?.nodeName ?? ''), claimed)) continue;
+      const isFenced = isFencedOff(pod, caches.nodes.lister.get('', pod.spec?.nodeName ?? ''), claimed);
+      if (!isFenced && !isStranded(pod, seen.record, clock.nowMs())) continue;
       await client
-        .delete(pods, { namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid }, signal })
+        .delete(pods, { namespace, name }, { ...(isFenced ? { gracePeriodSeconds: 0 } : {}), preconditions: { uid }, signal })
         .catch(ignoring('NotFound', 'Conflict'));
     }
   };

@@ -13,7 +13,7 @@ import {
   withRecord,
 } from '../../api/mirror-record.ts';
 import { giveUp, place, release, remove, type SeenRecord, type Verdict } from '../../api/mirror-rules.ts';
-import { isDeleting } from '../../api/object-facts.ts';
+import { controllerRefOf, isDeleting } from '../../api/object-facts.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../api/objects.ts';
 import {
   annotationOf,
@@ -47,6 +47,8 @@ type Spot = Omit<MirrorCopy, 'state'>;
 const AWAY_MS = 10 * 60_000;
 /** A copy on a running board that is still not repaired after this has a failing or full disk. */
 const UNREPAIRED_MS = 2 * 3_600_000;
+/** A template that names the wrong board must not be run through again and again. */
+const STRANDED_MS = 60_000;
 
 /** Boards that are up and have room for a copy, the best first: beside the pod's other volumes, open to the pod, roomy. */
 function spotsFor(bytes: number, facts: MirrorFacts): readonly Spot[] {
@@ -159,6 +161,16 @@ export function isFencedOff(
     record.writer?.board !== board &&
     boardsWith(record, 'fresh').some((other) => other !== board);
   return volumes.length === claimed.length && isFencedByMirrors(pod, volumes) && volumes.map(recordOf).every(isTaken);
+}
+
+/** Whether the pod waits on a board whose copy has gone since it was scheduled, and has an owner that would make a new pod. */
+export function isStranded(pod: Pod, record: MirrorRecord, nowMs: number): boolean {
+  const board = pod.spec?.nodeName;
+  if (board === undefined || isDeleting(pod) || pod.status?.phase !== 'Pending') return false;
+  const isOld = nowMs - Date.parse(pod.metadata?.creationTimestamp ?? '') >= STRANDED_MS;
+  const owner = controllerRefOf(pod)?.kind;
+  const isReplaced = owner === 'ReplicaSet' || owner === 'StatefulSet';
+  return isOld && isReplaced && (copyOn(record, board)?.state ?? 'retired') === 'retired';
 }
 
 /** Whether the board is silent or removed. One that says "not ready" still closes its volumes itself. */
