@@ -2,7 +2,7 @@
  * A mirrored volume beside a plain folder of the same disk, both boards on loopback: processor time and bytes for an fsync and
  * for large writes, then memory and work at rest with eight volumes. As root, after a first `npm run up`.
  *
- *   node bench/mirrored.ts --memory 160      in its place: writes three times as many MiB, with the writer and its board held to them
+ *   node bench/mirrored.ts --memory 160      in its place: writes three times as many MiB, with the writer held to them
  */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
@@ -59,12 +59,7 @@ async function underPressure(mib: number): Promise<void> {
   await mkdir(group);
   try {
     await writeFile(join(group, isV1 ? 'memory.limit_in_bytes' : 'memory.max'), String(mib * 2 ** 20));
-    // A new start inside the group, so that all its memory counts there.
-    await shelf.unmount('a', volume);
-    await shelf.pull('a');
-    await writeFile(join(group, 'cgroup.procs'), '0');
-    shelf.plug('a');
-    await writeFile(join(home, 'cgroup.procs'), '0');
+    // The writer alone, as a pod. With the daemons in the group too, cgroup v1 deadlocks (docs/mirrored.md).
     const script = `echo 0 >${group}/cgroup.procs; dd if=/dev/zero of="$0/fill" bs=1M count=${mib * 3} conv=fsync && rm "$0/fill"`;
     const { code, stderr } = await execAny(['sh', '-c', script, await shelf.mount('a', volume)], LONG);
     const hits = readFileSync(join(group, isV1 ? 'memory.failcnt' : 'memory.events'), 'utf8').trim();
