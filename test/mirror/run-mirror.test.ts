@@ -73,12 +73,16 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   writer = new NumberedWriter(folder);
   await shelf.untilFresh(volume, 'a', 'b');
   await writer.goesOn();
+  // Blocks that were never written before: the disks forget these unless they are flushed.
+  const ones = 'x'.repeat(4 * 2 ** 20);
+  await exec(['dd', `of=${folder}/new`, 'bs=1M', 'iflag=fullblock', 'conv=fsync'], { input: ones });
   await Promise.all([shelf.pull('b'), shelf.pull('a')]);
   await writer.ended;
   for (const board of ['a', 'b']) shelf.plug(board);
   await shelf.untilClosed(volume);
   folder = await shelf.mount('a', volume);
   await hasAll(folder, writer, 'after both plugs either copy has it all');
+  t.ok((await exec(['cat', join(folder, 'new')])).stdout === ones, 'and had flushed it');
   const large = async (): Promise<string> => (await execAny(['fallocate', '-l', '40M', join(folder, 'large')])).stderr;
   t.match(await large(), /No space left/, 'the size is a hard limit');
   await shelf.untilFresh(volume, 'a', 'b');
