@@ -3,7 +3,8 @@ import { exec } from '../../src/host/exec.ts';
 import { unmountBelow } from '../../src/host/mount.ts';
 
 /** FS_IOC_SHUTDOWN with NOLOGFLUSH: ext4 stops at once and writes nothing more, its journal neither. */
-const SHUT_DOWN = 'open(my $dir, "<", $ARGV[0]) or die; my $how = pack("I", 2); ioctl($dir, 0x8004587d, $how) or die $!';
+const SHUT_DOWN =
+  'open(my $dir, "<", $ARGV[0]) or die; my $how = pack("I", 2); ioctl($dir, 0x8004587d, $how) or die $!';
 /** As in src/mirror/volume-mount.ts, which says why not `-o loop`. The journal is written only when somebody flushes. */
 const MOUNT = `device=$(losetup --find --show "$0"); exec 3<"$device"; losetup --detach "$device"
   mount -o commit=600 "$device" "$1"`;
@@ -22,7 +23,16 @@ export class ForgetfulDisk {
 
   async create(mebibytes: number): Promise<void> {
     await mkdir(this.#path, { recursive: true });
-    await exec(['mkfs.ext4', '-q', '-b', '4096', '-E', 'assume_storage_prezeroed=1', `${this.#path}.img`, `${mebibytes}M`]);
+    await exec([
+      'mkfs.ext4',
+      '-q',
+      '-b',
+      '4096',
+      '-E',
+      'assume_storage_prezeroed=1',
+      `${this.#path}.img`,
+      `${mebibytes}M`,
+    ]);
     await this.#mount();
   }
 

@@ -128,8 +128,17 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await shelf.untilClosed(volume);
 
   const key = { namespace: '', name: volume };
-  await shelf.client.patch(persistentVolumes, key, { type: 'merge', body: { status: { phase: 'Released' } } }, { subresource: 'status' });
+  await shelf.client.patch(
+    persistentVolumes,
+    key,
+    { type: 'merge', body: { status: { phase: 'Released' } } },
+    { subresource: 'status' },
+  );
   await shelf.client.delete(persistentVolumes, key);
   await until('both boards have left', async () => (await shelf.record(volume)).copies.length === 0, WAIT);
-  t.same(['a', 'b'].filter((board) => existsSync(shelf.image(board, volume))), [], 'a deleted volume leaves no image');
+  t.same(
+    ['a', 'b'].filter((board) => existsSync(shelf.image(board, volume))),
+    [],
+    'a deleted volume leaves no image',
+  );
 });

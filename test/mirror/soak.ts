@@ -80,7 +80,9 @@ try {
       for (const other of BOARDS) await exec(['cmp', shelf.image(board, volume), shelf.image(other, volume)]);
       await exec(['e2fsck', '-fn', shelf.image(peer, volume)]);
     } else await shelf.untilClosed(volume);
-    console.log(`${name ?? 'no fault'}: ${acknowledged} acknowledged${lives ? ', the copies are identical and clean' : ''}`);
+    console.log(
+      `${name ?? 'no fault'}: ${acknowledged} acknowledged${lives ? ', the copies are identical and clean' : ''}`,
+    );
   }
 } finally {
   await shelf.close();

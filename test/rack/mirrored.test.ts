@@ -42,7 +42,7 @@ void t.test(
           '--field-selector',
           `involvedObject.name=data-${name}-0,reason=NotMirrored`,
         ])
-      ).includes(writer);
+      ).includes('only one running board');
     t.ok(await until('the claim says that it has one copy', warned, PATIENT));
   },
 );

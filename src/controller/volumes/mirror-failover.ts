@@ -38,7 +38,11 @@ export const createMirrorFailover: CreateController = (context) => {
       const isFenced = isFencedOff(pod, caches.nodes.lister.get('', pod.spec?.nodeName ?? ''), claimed);
       if (!isFenced && !isStranded(pod, seen.record, clock.nowMs())) continue;
       await client
-        .delete(pods, { namespace, name }, { ...(isFenced ? { gracePeriodSeconds: 0 } : {}), preconditions: { uid }, signal })
+        .delete(
+          pods,
+          { namespace, name },
+          { ...(isFenced ? { gracePeriodSeconds: 0 } : {}), preconditions: { uid }, signal },
+        )
         .catch(ignoring('NotFound', 'Conflict'));
     }
   };
@@ -54,7 +58,8 @@ export const createMirrorFailover: CreateController = (context) => {
     const isNew =
       record.copies.every(({ staleSince }) => staleSince === undefined) &&
       record.copies.some(({ state }) => state === 'partial');
-    if (level === 'exposed' && !isNew) warn('NotMirrored', `${problem}; ${advice}`);
+    // Always the same words: an Event for each step of a repair would use up the claim's allowance.
+    if (level === 'exposed' && !isNew) warn('NotMirrored', `only one running board has a fresh copy: ${advice}`);
     if (level === 'down')
       for (const to of [about, ...users.map((pod) => referenceTo(pod, 'v1', 'Pod'))])
         warn('NoFreshCopy', `${problem}; ${advice}`, to);

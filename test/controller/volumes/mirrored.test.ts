@@ -159,17 +159,30 @@ void t.test('a copy whose board stays away is replaced, and retired only when it
 });
 
 void t.test('a pod that waits on a board without a copy is replaced', async (t) => {
-  const shelf = await shelfOf(t, ['w1', 'w2', 'w3'].map((name) => boardWithDisk(name)));
+  const shelf = await shelfOf(
+    t,
+    ['w1', 'w2', 'w3'].map((name) => boardWithDisk(name)),
+  );
   const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true };
   for (const nodeName of ['w2', 'w3']) {
     const pod = podOf(['data'], { nodeName });
-    const metadata = { namespace: 'home', name: nodeName, creationTimestamp: '2020-01-01T00:00:00Z', ownerReferences: [owner] };
+    const metadata = {
+      namespace: 'home',
+      name: nodeName,
+      creationTimestamp: '2020-01-01T00:00:00Z',
+      ownerReferences: [owner],
+    };
     shelf.client.seed(pods, { ...pod, metadata: { ...metadata, uid: nodeName }, status: { phase: 'Pending' } });
   }
   shelf.bind(mirrorRecord({ w1: 'fresh', w2: 'fresh' }));
   await shelf.settle();
-  const left = (await shelf.client.list(pods)).items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
-  t.same(left.map(({ metadata }) => metadata?.name), ['w2']);
+  const left = (await shelf.client.list(pods)).items.filter(
+    ({ metadata }) => metadata?.deletionTimestamp === undefined,
+  );
+  t.same(
+    left.map(({ metadata }) => metadata?.name),
+    ['w2'],
+  );
 });
 
 void t.test('a record from a restored store is left alone', async (t) => {
