@@ -52,7 +52,7 @@ export const DOTTED_NAME = text(
   'a name of lower-case letters, digits, "-" and "."',
   new RegExp(`^${WORD}(\\.${WORD})*$`),
 );
-export const DOMAIN_NAME = text('a name such as nas.home', (name) => DOMAIN.test(name));
+const DOMAIN_NAME = text('a name such as nas.home', (name) => DOMAIN.test(name));
 export const HOST = text('a name or an address', (host) => (/^[\d.]+$/.test(host) ? isIpv4(host) : DOMAIN.test(host)));
 export const WEB_ADDRESS = text('an address that begins with http:// or https://', isWebAddress);
 export const EMAIL = text('an address such as you@example.org', (mail) => /^[^\s@,]+@[^\s@,]+\.[^\s@,]+$/.test(mail));
