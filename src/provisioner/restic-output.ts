@@ -5,7 +5,9 @@ import type { ExecResult } from '../host/exec.ts';
 /** Since restic 0.17; before, only its words tell. */
 const NO_REPOSITORY = 10;
 const ENOENT = 2;
-const MISSING = /no such file|does not exist|doesn't exist|not found|NotFound|NoSuch(Key|Bucket)|\b404\b/i;
+const MISSING = /no such file|does not exist|doesn't exist|not found|NotFound|NoSuchKey|\b404\b/i;
+/** restic 0.18 asks for a missing bucket again and again until it is stopped. `restic init` makes the bucket. */
+const NO_BUCKET = /NoSuchBucket|specified bucket does not exist/;
 /** S3 says of a wrong key that it "does not exist in our records". */
 const WRONG_KEY = /access key|in our records/i;
 
@@ -22,7 +24,8 @@ interface Line {
 /** Whether restic found no repository. A place that refuses restic, or does not answer, is not an empty one. */
 export function isMissingRepository({ code, stderr }: ExecResult): boolean {
   const why = /unable to open config file: (.*)/.exec(stderr)?.[1] ?? '';
-  return code === NO_REPOSITORY || (code !== 0 && MISSING.test(why) && !WRONG_KEY.test(why));
+  if (code === NO_REPOSITORY || (code !== 0 && NO_BUCKET.test(stderr))) return true;
+  return code !== 0 && MISSING.test(why) && !WRONG_KEY.test(why);
 }
 
 /** The id of the copy that `restic backup --json` made. */

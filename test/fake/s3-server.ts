@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** A bucket of an S3 service on loopback, as far as restic's client (minio-go) goes. */
+/** An existing bucket of an S3 service on loopback, as far as restic's client (minio-go) goes. */
 export interface S3Bucket {
   readonly url: string;
   /** By key. */
@@ -15,7 +15,6 @@ const XML = 'application/xml';
 /** @param accessKey whoever signs with another is refused; signatures are not checked */
 export async function startS3Bucket(accessKey: string, host = '127.0.0.1'): Promise<S3Bucket> {
   const objects = new Map<string, Buffer>();
-  let isMade = false;
 
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://s3');
@@ -30,8 +29,6 @@ export async function startS3Bucket(accessKey: string, host = '127.0.0.1'): Prom
     if (!(request.headers.authorization ?? '').includes(`Credential=${accessKey}/`))
       return refuse(403, 'InvalidAccessKeyId');
     if (key === '') {
-      if (request.method === 'PUT') isMade = true;
-      if (!isMade) return refuse(404, 'NoSuchBucket');
       if (searchParams.has('location')) return end(200, '<LocationConstraint></LocationConstraint>');
       return end(200, request.method === 'GET' ? listing(objects, searchParams.get('prefix') ?? '') : '');
     }

@@ -20,6 +20,8 @@ void t.test('isMissingRepository() takes no refusal and no silence for an empty 
       isMissing,
       why,
     );
+  const stderr = 'Stat(<config/>) returned error, retrying after 19s: Stat: NoSuchBucket\nThe operation was aborted';
+  t.ok(isMissingRepository({ code: 137, stdout: '', stderr }), 'restic 0.18 without a bucket');
   t.end();
 });
 
