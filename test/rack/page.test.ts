@@ -157,10 +157,11 @@ void t.test('the page on the rack', LONG, async (t) => {
     fates.map(({ name, fate }) => `${name} ${fate}`),
     ['pinned stops', 'single moves', 'pair goes on'],
   );
-  await rack.pull(serving);
+  const card = (state: string) => page.locator(`[data-board=${serving}]`, { hasText: state });
+  await card(serving).filter({ hasNotText: 'No answer' }).waitFor();
   const sincePull = stopwatch();
-  await page.locator(`[data-board=${serving}]`, { hasText: 'No answer' }).waitFor();
-  t.comment(`the page showed the plug of its own board after ${sincePull()} ms`);
+  const [shownMs] = await Promise.all([card('No answer').waitFor().then(sincePull), rack.pull(serving)]);
+  t.comment(`the page showed the plug of its own board after ${shownMs} ms`);
   await until('single runs elsewhere', async () => (await boardsOf('single')).some((one) => one !== serving), PATIENT);
   t.comment(`single was back after ${sincePull()} ms; the forecast said ${fates[1]?.seconds} s`);
   t.same(await boardsOf('pinned'), []);
