@@ -53,8 +53,8 @@ try {
 async function forDocs(page: Page): Promise<void> {
   const docs = join(import.meta.dirname, '../../docs/pictures');
   await take(page, '', [1320, 'light'], join(docs, 'shelf.png'));
-  await take(page, 'board/w1', [1100, 'dark', 590], join(docs, 'plug.png'));
-  await take(page, 'day', [1100, 'light', 690], join(docs, 'day.png'));
+  await take(page, 'board/w1', [1320, 'dark', 498], join(docs, 'plug.png'));
+  await take(page, 'day', [1320, 'light', 654], join(docs, 'day.png'));
 }
 
 async function everyView(page: Page, into: string): Promise<void> {

@@ -13,6 +13,8 @@ export interface View extends Snapshot {
   readonly lost: ReadonlySet<string>;
   /** An app has one colour everywhere. */
   readonly hueOf: (name: string) => number;
+  /** The style of an app's dot: in its colour if it has a tile, else grey. */
+  readonly dotOf: (app: App) => Record<string, number>;
 }
 
 export function useView(snapshot: Snapshot): View {
@@ -22,7 +24,9 @@ export function useView(snapshot: Snapshot): View {
   const tiles = useMemo(() => tilesOf(shelf, apps), [apps, ingresses, services]);
   const status = useMemo(() => shelfStatus(shelf), [shelf]);
   const hueOf = huesOf(tiles.map(({ app, title }) => app?.name ?? title));
-  return { ...snapshot, status, apps, tiles, hueOf, lost: lostBoards(shelf) };
+  const tiled = new Set(tiles.map(({ app }) => app?.id));
+  const dotOf = ({ id, name }: App) => ({ '--hue': hueOf(name), '--chroma': tiled.has(id) ? 0.14 : 0 });
+  return { ...snapshot, status, apps, tiles, hueOf, dotOf, lost: lostBoards(shelf) };
 }
 
 /** The name by which the household knows the app. */

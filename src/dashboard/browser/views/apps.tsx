@@ -38,7 +38,7 @@ export function Apps({ view }: { view: View }) {
       <ul class="others">
         {others.slice(0, SHOWN_MAX).map((app) => (
           <li key={app.id} class="card">
-            <i style={{ '--hue': view.hueOf(app.name) }} />
+            <i style={view.dotOf(app)} />
             <a href={`#/app/${app.id}`}>{app.name}</a>
             <p class="small">
               <AppState app={app} view={view} />

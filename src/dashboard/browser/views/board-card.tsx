@@ -55,11 +55,7 @@ export function BoardCard({ board, view, isAlone }: { board: BoardStatus; view: 
       <p class="pods small">
         <span>{counted(pods.length, 'pod')}</span>
         {pods.slice(0, DOTS_MAX).map(({ app, pod }) => (
-          <i
-            class={isServing(pod, view.lost) ? '' : 'hollow'}
-            style={{ '--hue': view.hueOf(app.name) }}
-            title={pod.metadata?.name}
-          />
+          <i class={isServing(pod, view.lost) ? '' : 'hollow'} style={view.dotOf(app)} title={pod.metadata?.name} />
         ))}
       </p>
       <ul class="chips" aria-label={`Held by ${name}`}>
