@@ -147,7 +147,8 @@ function quote(value: unknown): string {
  * The 422 for an object with field errors: `Pod "web" is invalid: spec.x: Required value`, more than one in brackets.
  * @param kind the kind, with its group after a dot where it has one, as `Deployment.apps`
  */
-export function invalidObject(kind: string, name: string, errors: readonly FieldError[]): StatusError {
+export function invalidObject(kind: string, name: string, all: readonly FieldError[]): StatusError {
+  const errors = all.slice(0, ERRORS_MAX);
   const lines = [...new Set(errors.map(lineOf))];
   const why = lines.length === 1 ? (lines[0] ?? '') : `[${lines.join(', ')}]`;
   const [shortKind = kind, ...group] = kind.split('.');

@@ -10,3 +10,13 @@ export async function nextTurn(): Promise<void> {
   last = last.then(async () => setImmediate());
   return last;
 }
+
+const SLICE_MS = 20;
+let sliceStartMs = 0;
+
+/** Stands between the steps of a job that is short for most objects: waits a turn only if none has for a while. */
+export async function breathe(): Promise<void> {
+  if (performance.now() - sliceStartMs < SLICE_MS) return;
+  await nextTurn();
+  sliceStartMs = performance.now();
+}

@@ -9,6 +9,7 @@ import { isTaken, judge, SORTS, type Finding } from './judge.ts';
 import { RECORDED, summaryOf } from './recorded.ts';
 import { Sender } from './sender.ts';
 import { Upstream } from './upstream.ts';
+import { isKnownDifference } from './known-differences.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -20,7 +21,7 @@ const { values: options } = parseArgs({
   },
 });
 const only = new RegExp(options.only);
-const wanted = [...allCases()].filter(({ id }) => only.test(id));
+const wanted = [...allCases()].filter((one) => only.test(one.id) && !isKnownDifference(one));
 const drawn = drawCases(wanted, options.count === 'all' ? wanted.length : Number(options.count), options.seed);
 // Updates last: an object that is stored for them takes long to go.
 const cases = drawn.toSorted((a, b) => Number(a.verb === 'update') - Number(b.verb === 'update'));

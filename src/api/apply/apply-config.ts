@@ -25,6 +25,8 @@ export interface WriteScope {
   readonly versions: Versions;
   /** Whether the write can change this field of the object: a status write changes status. */
   readonly isWritten: (field: string) => boolean;
+  /** Lets others run between two passes over a large object. */
+  readonly pause?: () => Promise<void>;
 }
 
 /** An object with the entries of those who wrote it, apart from it. */
@@ -50,7 +52,9 @@ const METADATA: FieldSet = { 'f:metadata': NO_FIELDS };
 export async function trackUpdate(old: Managed, now: UnknownObject, scope: WriteScope): Promise<ManagedEntry[]> {
   const { writer } = scope;
   try {
-    return afterUpdate(old.entries, await changesByVersion(old, now, scope), writer);
+    const entries = afterUpdate(old.entries, await changesByVersion(old, now, scope), writer);
+    await scope.pause?.();
+    return entries;
   } catch (error) {
     // An item without its key is for validation to judge: the owners stay as they were (upstream's UpdateNoErrors).
     if (error instanceof ItemError) return [...old.entries];
@@ -70,6 +74,7 @@ async function changesByVersion(old: Managed, now: UnknownObject, scope: WriteSc
       ? [old.object, now]
       : [await versions.convert(old.object, apiVersion), await versions.convert(now, apiVersion)];
     found.set(apiVersion, changesBetween(ownablePart(before, isWritten), ownablePart(after, isWritten), type));
+    await scope.pause?.();
   }
   return found;
 }
@@ -84,21 +89,33 @@ export async function applyConfig(live: Managed, request: ApplyRequest): Promise
   const type = versions.typeOf(writer.apiVersion);
   if (type === undefined) throw new Error(`no type of ${writer.apiVersion}`);
   const known = live.entries.length === 0 ? await firstEntries(live, request) : live.entries;
-  const fields = difference(fieldsOf(ownablePart(config, isWritten), type), METADATA);
-  const applied = entryOf(writer, 'Apply', inOrder(fields));
+  const step = stepsWith(request.pause);
+  const fields = await step(() => difference(fieldsOf(ownablePart(config, isWritten), type), METADATA));
+  const applied = entryOf(writer, 'Apply', await step(() => inOrder(fields)));
   const last = known.find((entry) => entryId(entry) === entryId(applied));
   const others = known.filter((entry) => entry !== last);
-  const merged = mergeConfig(live.object, config, type) as UnknownObject;
-  const owned = [...others, { ...applied, fieldsV1: fieldsOf(config, type) }];
-  const object = await pruned(merged, { last, apiVersion: writer.apiVersion, owned, versions });
+  const merged = await step(() => mergeConfig(live.object, config, type) as UnknownObject);
+  const owned = last === undefined ? [] : [...others, { ...applied, fieldsV1: await step(() => fieldsOf(config, type)) }];
+  const object = await pruned(merged, { last, apiVersion: writer.apiVersion, owned, versions, step });
   const changes = await changesByVersion({ object: live.object, entries: others }, object, request);
-  const conflicts = others.flatMap((entry) => conflictsOf(entry, changes));
+  const conflicts = await step(() => others.flatMap((entry) => conflictsOf(entry, changes)));
   if (conflicts.length > 0 && !isForced) throw new ApplyConflict(conflicts);
   const isChanged = !isSameValue(live.object, object);
   // Applying what is there already writes nothing, so the time stays.
   const own = isChanged ? applied : { ...applied, time: last?.time };
-  const left = others.flatMap((entry) => afterLosses(entry, changes));
+  const left = await step(() => others.flatMap((entry) => afterLosses(entry, changes)));
   return { object, entries: sorted(isEmptySet(own.fieldsV1) ? left : [...left, own]) };
+}
+
+/** Runs one pass over an object, and then lets others run. */
+type Step = <T>(pass: () => T) => Promise<T>;
+
+function stepsWith(pause: WriteScope['pause']): Step {
+  return async (pass) => {
+    const result = pass();
+    await pause?.();
+    return result;
+  };
 }
 
 /** All that is there when somebody applies for the first time belongs to one manager of the past. */
@@ -126,48 +143,55 @@ interface PruneContext {
   /** What anybody has, the configuration's fields among them, its name too. */
   readonly owned: readonly ManagedEntry[];
   readonly versions: Versions;
+  readonly step: Step;
 }
 
 /** The merged object without what its manager applied the last time, does not apply now, and nobody else has. */
 async function pruned(
   merged: UnknownObject,
-  { last, apiVersion, owned, versions }: PruneContext,
+  { last, apiVersion, owned, versions, step }: PruneContext,
 ): Promise<UnknownObject> {
   const type = last === undefined ? undefined : versions.typeOf(last.apiVersion);
   if (last === undefined || type === undefined) return merged;
   const ownedIn = new Map<string, FieldSet>([[last.apiVersion, NO_FIELDS]]);
   for (const entry of owned)
     ownedIn.set(entry.apiVersion, union(ownedIn.get(entry.apiVersion) ?? NO_FIELDS, entry.fieldsV1));
-  if (isEmptySet(difference(last.fieldsV1, ownedIn.get(last.apiVersion) ?? NO_FIELDS))) return merged;
+  if (await step(() => isEmptySet(difference(last.fieldsV1, ownedIn.get(last.apiVersion) ?? NO_FIELDS)))) return merged;
   const whole = await versions.convert(merged, last.apiVersion);
-  const lastFields = withStructs(last.fieldsV1, type);
-  let left = withoutFields(whole, lastFields, type) as UnknownObject;
-  for (const [version, fields] of ownedIn) left = await withOwned(whole, left, { version, fields, versions });
+  const lastFields = await step(() => withStructs(last.fieldsV1, type));
+  let left = await step(() => withoutFields(whole, lastFields, type) as UnknownObject);
+  for (const [version, fields] of ownedIn) left = await withOwned(whole, left, { version, fields, versions, step });
   // Only what the manager had may go: the rest of a list item that others have written into stays.
-  const missing = difference(allFields(whole, type), allFields(await versions.convert(left, last.apiVersion), type));
-  const result = withoutFields(whole, intersection(missing, lastFields), type) as UnknownObject;
-  return versions.convert(result, apiVersion);
+  const all = await allFields(whole, type, step);
+  const kept = await allFields(await versions.convert(left, last.apiVersion), type, step);
+  const gone = await step(() => intersection(lastFields, difference(all, kept)));
+  return versions.convert(await step(() => withoutFields(whole, gone, type) as UnknownObject), apiVersion);
 }
 
 interface OwnedFields {
   readonly version: string;
   readonly fields: FieldSet;
   readonly versions: Versions;
+  readonly step: Step;
 }
 
 /** The whole object without the fields that are missing in `left` and not owned. */
 async function withOwned(
   whole: UnknownObject,
   left: UnknownObject,
-  { version, fields, versions }: OwnedFields,
+  { version, fields, versions, step }: OwnedFields,
 ): Promise<UnknownObject> {
   const type = versions.typeOf(version);
   if (type === undefined) return left;
-  const all = await versions.convert(whole, version);
-  const kept = union(allFields(await versions.convert(left, version), type), withStructs(fields, type));
-  return withoutFields(all, difference(allFields(all, type), kept), type) as UnknownObject;
+  const object = await versions.convert(whole, version);
+  const present = await allFields(await versions.convert(left, version), type, step);
+  const kept = await step(() => union(present, withStructs(fields, type)));
+  const all = await allFields(object, type, step);
+  const gone = await step(() => difference(all, kept));
+  return step(() => withoutFields(object, gone, type) as UnknownObject);
 }
 
-function allFields(object: UnknownObject, type: MapType): FieldSet {
-  return withStructs(fieldsOf(object, type), type);
+async function allFields(object: UnknownObject, type: MapType, step: Step): Promise<FieldSet> {
+  const fields = await step(() => fieldsOf(object, type));
+  return step(() => withStructs(fields, type));
 }

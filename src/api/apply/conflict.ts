@@ -9,6 +9,9 @@ export interface Conflict {
   readonly path: FieldPath;
 }
 
+/** The answer counts all conflicts, and names this many. */
+const LISTED_MAX = 1000;
+
 /** One conflict for each field of the set. */
 export function conflictsWith(owner: ManagedEntry, fields: FieldSet): Conflict[] {
   return pathsOf(fields).map((path) => ({ owner, path }));
@@ -19,7 +22,7 @@ export class ApplyConflict extends StatusError {
   readonly conflicts: readonly Conflict[];
 
   constructor(conflicts: readonly Conflict[]) {
-    super('Conflict', messageOf(conflicts), { details: { causes: causesOf(conflicts) } });
+    super('Conflict', messageOf(conflicts), { details: { causes: causesOf(conflicts.slice(0, LISTED_MAX)) } });
     this.conflicts = conflicts;
   }
 }
@@ -36,7 +39,7 @@ function messageOf(conflicts: readonly Conflict[]): string {
   const [first] = conflicts;
   if (first !== undefined && conflicts.length === 1)
     return `Apply failed with 1 conflict: conflict with ${ownerText(first.owner)}: ${pathText(first.path)}`;
-  const byOwner = Map.groupBy(conflicts, ({ owner }) => ownerText(owner));
+  const byOwner = Map.groupBy(conflicts.slice(0, LISTED_MAX), ({ owner }) => ownerText(owner));
   const lines = [...byOwner]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([owner, found]) => [`conflicts with ${owner}:`, ...found.map(({ path }) => `- ${pathText(path)}`)]);

@@ -6,18 +6,33 @@ import { parseJson } from '../exact-json.ts';
 export function inOrder(set: FieldSet): FieldSet {
   const elements = Object.keys(set);
   if (elements.length === 0) return NO_FIELDS;
-  if (elements.length > 1) elements.sort(compareElements);
+  // `.` and the names of fields are in the order of their text.
+  const isPlain = elements.every((element) => element < 'g');
   const ordered: Record<string, FieldSet> = {};
-  for (const element of elements) ordered[element] = inOrder(set[element] ?? NO_FIELDS);
+  for (const element of isPlain ? elements.sort() : sortedItems(elements)) ordered[element] = inOrder(set[element] ?? NO_FIELDS);
   return ordered;
+}
+
+interface Element {
+  readonly text: string;
+  readonly rank: number;
+  /** The keys, value or index that the text names; a field's name. */
+  readonly value: unknown;
+}
+
+function sortedItems(texts: readonly string[]): string[] {
+  const elements = texts.map((text): Element => {
+    const rank = KINDS_IN_ORDER.indexOf(text.charAt(0));
+    return { text, rank, value: text < 'g' ? text : parseJson(text.slice(2)) };
+  });
+  return elements.sort(compareElements).map(({ text }) => text);
 }
 
 const KINDS_IN_ORDER = '.fkvi';
 
-function compareElements(a: string, b: string): number {
-  const kinds = KINDS_IN_ORDER.indexOf(a.charAt(0)) - KINDS_IN_ORDER.indexOf(b.charAt(0));
-  if (kinds !== 0 || a.startsWith('f')) return kinds || compareText(a, b);
-  const [left, right] = [parseJson(a.slice(2)), parseJson(b.slice(2))];
+function compareElements({ rank, value: left }: Element, { rank: otherRank, value: right }: Element): number {
+  if (rank !== otherRank) return rank - otherRank;
+  if (typeof left === 'string' && typeof right === 'string') return compareText(left, right);
   if (!isFields(left) || !isFields(right)) return compareValues(left, right);
   const [mine, others] = [Object.entries(left), Object.entries(right)];
   for (const [i, [name, value]] of mine.entries()) {

@@ -62,19 +62,28 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
 }
 
 function differenceBelow(a: FieldSet, b: FieldSet): FieldSet | undefined {
-  let result: Record<string, FieldSet> | undefined;
+  let changed: Map<string, FieldSet | undefined> | undefined;
   for (const element of Object.keys(b)) {
     const mine = a[element];
     if (mine === undefined || element === SELF) continue;
     const left = differenceBelow(mine, b[element] ?? NO_FIELDS);
     if (left === mine) continue;
-    result ??= { ...a };
-    if (left === undefined) delete result[element];
-    else result[element] = left;
+    (changed ??= new Map()).set(element, left);
   }
+  const result = changed === undefined ? undefined : withChanged(a, changed);
   const belongs = isMember(a) && !isMember(b);
   // The same object for the same set.
   return result === undefined && belongs === isMember(a) ? a : relabeled(result ?? a, belongs);
+}
+
+/** A copy with some fields changed or left out; copying a large set and deleting from it costs several times as much. */
+function withChanged(set: FieldSet, changed: ReadonlyMap<string, FieldSet | undefined>): FieldSet {
+  const result: Record<string, FieldSet> = {};
+  for (const element of Object.keys(set)) {
+    const below = changed.has(element) ? changed.get(element) : set[element];
+    if (below !== undefined) result[element] = below;
+  }
+  return result;
 }
 
 /** Fields of `a` that are neither in `b` nor below one that is. */
@@ -124,10 +133,14 @@ function intersectionBelow(a: FieldSet, b: FieldSet): FieldSet | undefined {
 }
 
 /** The paths of all fields: those of one level, then those below each. */
-export function pathsOf(set: FieldSet, above: FieldPath = []): FieldPath[] {
+export function pathsOf(set: FieldSet, above: FieldPath = [], found: FieldPath[] = []): FieldPath[] {
   const elements = Object.keys(set).filter((element) => element !== SELF);
-  const own = elements.filter((element) => isMember(set[element] ?? NO_FIELDS)).map((element) => [...above, element]);
-  return [...own, ...elements.flatMap((element) => pathsOf(set[element] ?? NO_FIELDS, [...above, element]))];
+  for (const element of elements) if (isMember(set[element] ?? NO_FIELDS)) found.push([...above, element]);
+  for (const element of elements) {
+    const below = set[element] ?? NO_FIELDS;
+    if (!isEmptySet(below)) pathsOf(below, [...above, element], found);
+  }
+  return found;
 }
 
 /** A set in the making. */
@@ -135,6 +148,8 @@ export class FieldSetBuilder {
   readonly #root: MutableFields = {};
   /** Those that have something below them. To ask a large object itself, V8 lists all its keys. */
   readonly #filled = new Set<MutableFields>();
+  readonly #lastPath: string[] = [];
+  readonly #lastNodes: MutableFields[] = [];
 
   get isEmpty(): boolean {
     return !this.#filled.has(this.#root);
@@ -142,15 +157,23 @@ export class FieldSetBuilder {
 
   /** Adds the field at the path; does nothing for the object's root. */
   add(path: FieldPath): void {
-    let at = this.#root;
-    for (const [i, element] of path.entries()) {
+    // Paths come in the order of a walk, so most of the way is that of the last one.
+    const [last, nodes] = [this.#lastPath, this.#lastNodes];
+    let i = 0;
+    while (i < path.length - 1 && i < last.length - 1 && path[i] === last[i]) i += 1;
+    let at = nodes[i - 1] ?? this.#root;
+    last.length = i;
+    for (; i < path.length; i += 1) {
+      const element = path[i] ?? '';
       const known = at[element];
       const next: MutableFields = known ?? {};
-      at[element] = next;
+      if (known === undefined) at[element] = next;
       this.#filled.add(at);
       const isLast = i === path.length - 1;
       // A field without others below it belongs by being there: once it gets some, it has to say so.
       if (known !== undefined && isLast === this.#filled.has(known)) next[SELF] ??= {};
+      last.push(element);
+      nodes[i] = next;
       at = next;
     }
   }

@@ -16,7 +16,7 @@ export function itemElement(item: unknown, { merge, keys, items }: ListType): st
   if (!isFields(item)) throw new ItemError('associative list with keys may not have non-map elements');
   const said: [string, unknown][] = [];
   for (const key of keys) {
-    const value = item[key] ?? defaultOf(items, key);
+    const value = item[key] ?? defaultOf(items, key) ?? item[key];
     if (value !== undefined) said.push([key, value]);
   }
   if (said.length === 0)

@@ -33,8 +33,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 function mergeMaps(live: Fields, config: Fields, type: MapType): Fields {
   const merged: Record<string, unknown> = { ...live };
-  for (const [name, value] of Object.entries(config))
-    merged[name] = mergeConfig(live[name], value, type.field(name) ?? ANY);
+  for (const name of Object.keys(config))
+    merged[name] = mergeConfig(live[name], config[name], type.field(name) ?? ANY);
   return merged;
 }
 
@@ -50,8 +50,9 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], type: 
   const [mine, wanted] = [named(live), named(config)];
   const liveByName = byName(mine);
   const wantedNames = new Set(wanted.map(({ element }) => element));
-  /** Items of both lists, in the order of the configuration; `shared[0]` is the next to come. */
+  /** Items of both lists, in the order of the configuration; `shared[sharedDone]` is the next to come. */
   const shared = wanted.filter(({ element }) => liveByName.has(element)).map(({ element }) => element);
+  let sharedDone = 0;
   const done = new Set<string>();
   const result: unknown[] = [];
   for (let [l, w] = [0, 0]; l < mine.length || w < wanted.length;) {
@@ -63,7 +64,7 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], type: 
       continue;
     }
     const isSame = left !== undefined && left.element === right?.element;
-    const next = shared[0];
+    const next = shared[sharedDone];
     if (left !== undefined && !isSame && next !== undefined && next !== left.element && right !== undefined) {
       l += 1; // its place is where the configuration has it
       continue;
@@ -73,7 +74,7 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], type: 
     result.push(mergeConfig(liveByName.get(right.element), right.value, type.items));
     done.add(right.element);
     w += 1;
-    if (next === right.element) shared.shift();
+    if (next === right.element) sharedDone += 1;
   }
   return result;
 }

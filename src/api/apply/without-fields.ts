@@ -25,7 +25,8 @@ function withoutItems(list: readonly unknown[], gone: FieldSet, type: ListType):
 function withoutKeys(map: Readonly<Record<string, unknown>>, gone: FieldSet, type: MapType): unknown {
   if (type.isAtomic) return null;
   const left: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(map)) {
+  for (const name of Object.keys(map)) {
+ const value = map[name];
     const element = `f:${name}`;
     if (!hasField(gone, [element]))
       left[name] = withoutFields(value, gone[element] ?? NO_FIELDS, type.field(name) ?? ANY);
@@ -35,8 +36,10 @@ function withoutKeys(map: Readonly<Record<string, unknown>>, gone: FieldSet, typ
 
 /** The set with every struct's field that has some below it: a list that lost its last item has gone, too. */
 export function withStructs(set: FieldSet, type: MergeType | undefined): FieldSet {
+  if (isEmptySet(set)) return NO_FIELDS;
   const result: Record<string, FieldSet> = {};
-  for (const [element, below] of Object.entries(set)) {
+  for (const element of Object.keys(set)) {
+ const below = set[element] ?? NO_FIELDS;
     if (element === '.') continue;
     const name = element.slice(2);
     const isField = element.startsWith('f:');

@@ -1,6 +1,7 @@
 import { type FieldError, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import { dns1035Label, dns1123Subdomain, portNumber } from '../validation/names.ts';
 import type { DefinitionConversion } from './definition.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 /** Versions of ConversionReview that this server speaks. */
 const REVIEWS = ['v1', 'v1beta1'];
@@ -74,10 +75,11 @@ function pathErrors(text: string, path: string): FieldError[] {
 }
 
 function reviewVersions(versions: readonly string[], path: string): FieldError[] {
+  const isRepeat = repeatFinder();
   if (versions.length === 0) return [required(path)];
   return [
     ...versions.flatMap((version, i) => {
-      if (versions.indexOf(version) < i) return [invalid(`${path}[${i}]`, version, 'duplicate version')];
+      if (isRepeat(version)) return [invalid(`${path}[${i}]`, version, 'duplicate version')];
       return dns1035Label(version).map((why) => invalid(`${path}[${i}]`, version, why));
     }),
     ...(versions.some((version) => REVIEWS.includes(version))

@@ -27,6 +27,7 @@ import { validateDefaults } from './validate-defaults.ts';
 import { validateRules } from './validate-rules.ts';
 import { validateSchema } from './validate-schema.ts';
 import { validateStructural } from './validate-structural.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 const COLUMN_TYPES = ['boolean', 'date', 'integer', 'number', 'string'];
 const COLUMN_FORMATS = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password'];
@@ -246,6 +247,7 @@ function validateColumn({ name, type, format = '', jsonPath }: PrinterColumn, pa
 }
 
 function selectable(paths: readonly string[], schema: JsonSchema | undefined, path: string): FieldError[] {
+  const isRepeat = repeatFinder();
   const errors: FieldError[] = [];
   for (const [i, jsonPath] of paths.entries()) {
     const field = `${path}[${i}].jsonPath`;
@@ -263,7 +265,7 @@ function selectable(paths: readonly string[], schema: JsonSchema | undefined, pa
           'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.',
         ),
       );
-    if (paths.indexOf(jsonPath) < i) errors.push(duplicate(field, jsonPath));
+    if (isRepeat(jsonPath)) errors.push(duplicate(field, jsonPath));
   }
   const count = new Set(paths).size;
   return count > SELECTABLE_MAX ? [...errors, tooMany(path, count, SELECTABLE_MAX)] : errors;

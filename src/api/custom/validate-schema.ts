@@ -1,6 +1,7 @@
 import { type FieldError, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import { findField } from './field-path.ts';
 import type { JsonSchema, ValidationRule } from './json-schema.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
@@ -129,6 +130,7 @@ function listType(schema: JsonSchema, path: string): FieldError[] {
 }
 
 function listMap(schema: JsonSchema, path: string): FieldError[] {
+  const isRepeat = repeatFinder();
   const type = schema['x-kubernetes-list-type'];
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   const keysPath = `${path}.x-kubernetes-list-map-keys`;
@@ -157,7 +159,7 @@ function listMap(schema: JsonSchema, path: string): FieldError[] {
           "must be a scalar type if parent array's x-kubernetes-list-type is map",
         ),
       );
-    if (keys.indexOf(key) < i) errors.push(invalid(keysPath, keys, 'must not contain duplicate entries'));
+    if (isRepeat(key)) errors.push(invalid(keysPath, keys, 'must not contain duplicate entries'));
   }
   return errors;
 }

@@ -4,11 +4,14 @@ import { defaultPodTemplate } from './default-pod.ts';
 /** Go's math.MaxInt32: as good as no limit. */
 const INT32_MAX = 2_147_483_647;
 
-/** Fills in a Job (pkg/apis/batch/v1/defaults.go, SetDefaults_Job); its labels come with those of its pods, which the strategy makes. */
+/** Fills in a Job (pkg/apis/batch/v1/defaults.go, SetDefaults_Job). */
 export function defaultJob(job: Job): void {
   job.status ??= {};
   if (job.spec === undefined) return;
   defaultJobSpec(job.spec);
+  // The same map, as upstream: the strategy can tell that the Job has no labels of its own, and adds the generated ones.
+  const labels = job.spec.template?.metadata?.labels;
+  if (job.metadata !== undefined && labels !== undefined) job.metadata.labels ??= labels;
 }
 
 /** Fills in a CronJob; the Jobs' template stays as it is but for its pods: each Job is filled in when it is made. */

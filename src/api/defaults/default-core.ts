@@ -35,7 +35,7 @@ export function defaultNode(node: Node): void {
   canonicalMap(status.capacity);
   canonicalMap(status.allocatable);
   if (status.allocatable === undefined && status.capacity !== undefined) status.allocatable = { ...status.capacity };
-  if (spec.podCIDRs === undefined && spec.podCIDR) spec.podCIDRs = [spec.podCIDR];
+  if (spec.podCIDR && spec.podCIDR !== spec.podCIDRs?.[0]) spec.podCIDRs = [spec.podCIDR];
   if (!spec.podCIDR && spec.podCIDRs?.[0] !== undefined) spec.podCIDR = spec.podCIDRs[0];
 }
 

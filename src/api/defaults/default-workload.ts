@@ -43,10 +43,15 @@ export function defaultReplicationController(controller: ReplicationController):
   defaultPodTemplate(spec.template);
 }
 
+/** The annotation that counts the changes of a DaemonSet's template. */
+export const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
+
 /** Fills in a DaemonSet (SetDefaults_DaemonSet). */
 export function defaultDaemonSet(daemonSet: DaemonSet): void {
   daemonSet.status ??= { currentNumberScheduled: 0, desiredNumberScheduled: 0, numberMisscheduled: 0, numberReady: 0 };
-  const { spec } = daemonSet;
+  const { metadata, spec } = daemonSet;
+  // Its writer owns the annotation, as upstream has it; the strategy gives it its value.
+  if (metadata !== undefined) (metadata.annotations ??= {})[TEMPLATE_GENERATION] ??= '0';
   if (spec === undefined) return;
   spec.updateStrategy ??= {};
   spec.updateStrategy.type ||= 'RollingUpdate';

@@ -53,9 +53,10 @@ export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes
     }
     if (field.shape.type === 'string' && typeof inner === 'string' && inner !== '') continue; // most fields
     const place = { struct: shape.name, path: path === '' ? name : `${path}.${name}` };
+    const hasSignal = name === 'lifecycle' && isRecord(inner) && 'stopSignal' in inner;
     const next = conform(inner, field.shape, shapes, place);
     // Else a program in Go that reads an object and writes it back would change it.
-    if (isOmitted(next, field, shape.name)) delete value[name];
+    if (isOmitted(next, field, shape.name) || (hasSignal && isEmpty(next))) delete value[name];
     else if (next !== inner) value[name] = next;
   }
   for (const name of DISABLED.get(shape.name) ?? []) delete value[name];
@@ -106,7 +107,8 @@ function conform(value: unknown, shape: FieldShape, shapes: Shapes, place: Place
       return conformItems(value, shape.items, shapes, place);
     case 'map':
       if (!isRecord(value)) throw mismatch(value, place, `map[string]${goType(shape.values)}`);
-      for (const [key, inner] of Object.entries(value)) {
+      for (const key of Object.keys(value)) {
+        const inner = value[key];
         const next = inner === null ? zero(shape.values) : conform(inner, shape.values, shapes, place);
         if (next !== inner) value[key] = next; // a write costs much in a map of 100,000 keys
       }

@@ -121,7 +121,7 @@ export class Shapes {
 }
 
 function isZeroValue(value: unknown): boolean {
-  return value === '' || value === 0 || value === false || typeof value === 'object';
+  return value === '' || value === '0' || value === 0 || value === false || typeof value === 'object';
 }
 
 function fieldOf(property: Property, definitions: Definitions, isRequired: boolean): Field {
@@ -136,6 +136,7 @@ function fieldOf(property: Property, definitions: Definitions, isRequired: boole
     ...(isOmittedEmpty ? { isOmittedEmpty } : {}),
     ...(listKeys === undefined ? {} : { listKeys }),
     ...(mapType === undefined ? {} : { isAtomic: mapType === 'atomic' }),
+    ...(isRequired && shape.type === 'quantity' ? { default: '0' } : {}),
     ...(property.default === undefined ? {} : { default: property.default }),
   };
 }

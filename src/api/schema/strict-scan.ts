@@ -107,7 +107,8 @@ class StrictScan {
   #key(): string {
     const start = this.#at;
     this.#string();
-    const key = JSON.parse(this.#text.slice(start, this.#at)) as string;
+    const quoted = this.#text.slice(start, this.#at);
+    const key = quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1);
     this.#peek();
     this.#at += 1; // the colon
     this.#peek();

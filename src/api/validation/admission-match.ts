@@ -5,6 +5,7 @@ import type { MatchResources } from '../objects.ts';
 import { validateAdmissionRule } from './admission-rule.ts';
 import { validateLabelSelector } from './label-selector.ts';
 import { pathSegmentName, qualifiedName } from './names.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 /** How webhooks and policies say which requests they are for (pkg/apis/admissionregistration/validation). */
 
@@ -34,9 +35,10 @@ export function validateMatchResources(match: MatchResources | undefined, path: 
 }
 
 function validateNames(names: readonly string[], path: string): FieldError[] {
+  const isRepeat = repeatFinder();
   return names.flatMap((name, i) => [
     ...pathSegmentName(name).map((why) => invalid(`${path}[${i}]`, name, why)),
-    ...(names.indexOf(name) < i ? [duplicate(`${path}[${i}]`, name)] : []),
+    ...(isRepeat(name) ? [duplicate(`${path}[${i}]`, name)] : []),
   ]);
 }
 
@@ -50,9 +52,9 @@ export function validateMatchConditions(
   hasParams: boolean,
   path: string,
 ): FieldError[] {
+  const isRepeat = repeatFinder();
   if (conditions.length === 0) return [];
   const environment = admissionEnvironment({ hasParams, hasAuthorizer: true });
-  const names = conditions.map(({ name = '' }) => name);
   const errors = conditions.length > CONDITIONS_MAX ? [tooMany(path, conditions.length, CONDITIONS_MAX)] : [];
   for (const [i, { name = '', expression = '' }] of conditions.slice(0, CONDITIONS_MAX).entries()) {
     const at = `${path}[${i}]`;
@@ -62,7 +64,7 @@ export function validateMatchConditions(
     else if ('error' in compiled) errors.push(invalid(`${at}.expression`, source, compiled.error));
     if (name === '') errors.push(required(`${at}.name`));
     else errors.push(...qualifiedName(name).map((why) => invalid(`${at}.name`, name, why)));
-    if (name !== '' && names.indexOf(name) < i) errors.push(duplicate(`${at}.name`, name));
+    if (name !== '' && isRepeat(name)) errors.push(duplicate(`${at}.name`, name));
   }
   return errors;
 }

@@ -18,6 +18,7 @@ import { validateMatchConditions, validateMatchResources } from './admission-mat
 import { validateLabelSelector } from './label-selector.ts';
 import { dns1035Label, dns1123Subdomain, pathSegmentName, qualifiedName } from './names.ts';
 import { oneOf } from './checks.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 /** Policies and their bindings (pkg/apis/admissionregistration/validation). */
 
@@ -89,8 +90,8 @@ function validateAnnotations(
   policy: string,
   check: Check,
 ): FieldError[] {
+  const isRepeat = repeatFinder();
   const path = 'spec.auditAnnotations';
-  const keys = annotations.map(({ key }) => key);
   return [
     ...(annotations.length > ANNOTATIONS_MAX
       ? [invalid(path, annotations, `must not have more than ${ANNOTATIONS_MAX} auditAnnotations`)]
@@ -100,7 +101,7 @@ function validateAnnotations(
       ...(valueExpression.trim().length > ANNOTATION_BYTES_MAX
         ? [required(`${path}[${i}].valueExpression`, `must not exceed ${ANNOTATION_BYTES_MAX} bytes in length`)]
         : check(valueExpression, `${path}[${i}].valueExpression`, [STRING, NULL])),
-      ...(keys.indexOf(key) < i ? [duplicate(`${path}[${i}].key`, key)] : []),
+      ...(isRepeat(key) ? [duplicate(`${path}[${i}].key`, key)] : []),
     ]),
   ];
 }
@@ -241,6 +242,7 @@ function validateParamRef({
 }
 
 export function validateValidatingBinding(binding: ValidatingAdmissionPolicyBinding): FieldError[] {
+  const isRepeat = repeatFinder();
   const actions: readonly string[] = binding.spec?.validationActions ?? [];
   const path = 'spec.validationActions';
   const twice =
@@ -249,7 +251,7 @@ export function validateValidatingBinding(binding: ValidatingAdmissionPolicyBind
     ...validatePolicyBinding(binding),
     ...actions.flatMap((action, i) => [
       ...(ACTIONS.includes(action) ? [] : [notSupported(`${path}[${i}]`, action, ACTIONS)]),
-      ...(actions.indexOf(action) < i ? [duplicate(`${path}[${i}]`, action)] : []),
+      ...(isRepeat(action) ? [duplicate(`${path}[${i}]`, action)] : []),
     ]),
     ...(actions.includes('Deny') && actions.includes('Warn') ? [invalid(path, actions, twice)] : []),
     ...(actions.length === 0 ? [required(path, 'at least one validation action is required')] : []),

@@ -4,6 +4,7 @@ import { duplicate, forbiddenField, invalid, notSupported, required } from '../f
 import type { CertificateSigningRequest } from '../objects.ts';
 import { dns1123Label, dns1123Subdomain } from './names.ts';
 import { immutable, sameJson } from './object-meta.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 const USAGES = [
   'any',
@@ -35,6 +36,7 @@ const EXPIRATION_SECONDS_MIN = 600;
 
 /** A CertificateSigningRequest's spec (pkg/apis/certificates/validation). Whether the PEM holds a good request is the signer's to say. */
 export function validateCertificateRequest(request: CertificateSigningRequest): FieldError[] {
+  const isRepeat = repeatFinder();
   const { spec } = request;
   const errors: FieldError[] = [];
   const pem = Buffer.from(spec?.request ?? '', 'base64').toString('latin1');
@@ -44,7 +46,7 @@ export function validateCertificateRequest(request: CertificateSigningRequest): 
   if (usages.length === 0) errors.push(required('spec.usages'));
   for (const [i, usage] of usages.entries()) {
     if (!USAGES.includes(usage)) errors.push(notSupported(`spec.usages[${i}]`, usage, USAGES));
-    else if (usages.indexOf(usage) < i) errors.push(duplicate(`spec.usages[${i}]`, usage));
+    else if (isRepeat(usage)) errors.push(duplicate(`spec.usages[${i}]`, usage));
   }
   errors.push(...validateSignerName(spec?.signerName ?? '', 'spec.signerName'));
   const seconds = spec?.expirationSeconds;

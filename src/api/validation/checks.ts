@@ -1,4 +1,5 @@
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../field-error.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 /** The checks that most rules are made of. Each takes the field's path first, and finds nothing in a field that is absent. */
 
@@ -63,6 +64,6 @@ export function each<T>(
 
 /** No text stands in the list twice. @param suffix the key's path inside an item, as `.name` */
 export function unique(at: string, keys: readonly string[] | undefined, suffix = ''): FieldError[] {
-  const seen = new Set<string>();
-  return each(at, keys, (key, here) => when(seen.size === seen.add(key).size, () => duplicate(here + suffix, key)));
+  const isRepeat = repeatFinder();
+  return each(at, keys, (key, here) => when(isRepeat(key), () => duplicate(here + suffix, key)));
 }

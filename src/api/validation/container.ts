@@ -170,9 +170,9 @@ function validateRestartPolicy({ restartPolicy, restartPolicyRules: rules }: Con
     ...oneOf(`${at}.restartPolicy`, restartPolicy, ['Always', 'Never', 'OnFailure']),
     ...atMost(`${at}.restartPolicyRules`, rules, 20),
     ...each(`${at}.restartPolicyRules`, rules, ({ action, exitCodes }, here) => [
-      ...oneOf(`${here}.action`, action, ['Restart', 'RestartAllContainers']),
+      ...oneOf(`${here}.action`, action ?? '', ['Restart', 'RestartAllContainers']),
       ...when(exitCodes === undefined, () => required(`${here}.exitCodes`, 'must be specified')),
-      ...oneOf(`${here}.exitCodes.operator`, exitCodes?.operator, ['In', 'NotIn']),
+      ...oneOf(`${here}.exitCodes.operator`, exitCodes && (exitCodes.operator ?? ''), ['In', 'NotIn']),
       ...atMost(`${here}.exitCodes.values`, exitCodes?.values, 255),
     ]),
   ];

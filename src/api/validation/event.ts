@@ -2,7 +2,8 @@ import type { FieldError } from '../field-error.ts';
 import { immutable } from './object-meta.ts';
 import { invalid, required } from '../field-error.ts';
 import type { CoreEvent } from '../objects.ts';
-import { qualifiedName } from './names.ts';
+import { qualifiedName, dns1123Subdomain } from './names.ts';
+import { wellFormed } from './checks.ts';
 
 const NOTE_CHARACTERS_MAX = 1024;
 const NAME_CHARACTERS_MAX = 128;
@@ -42,9 +43,11 @@ export function validateNewEvent({
   count,
   source,
   series,
+  metadata,
 }: CoreEvent): FieldError[] {
   const unset = 'needs to be unset';
   return [
+    ...wellFormed('metadata.name', metadata?.name, dns1123Subdomain),
     ...validateSeries(series),
     ...(eventTime ? [] : [required('eventTime')]),
     ...(type === 'Normal' || type === 'Warning' ? [] : [invalid('type', '', `has invalid value: ${type}`)]),

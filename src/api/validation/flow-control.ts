@@ -3,6 +3,7 @@ import { duplicate, forbiddenField, invalid, notSupported, required } from '../f
 import type { FlowSchema, PriorityLevelConfiguration } from '../objects.ts';
 import { dns1123Label, dns1123Subdomain } from './names.ts';
 import { wellFormed } from './checks.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 type Rule = NonNullable<NonNullable<FlowSchema['spec']>['rules']>[number];
 type Subject = Rule['subjects'][number];
@@ -57,10 +58,11 @@ export function validatePriorityLevel({ metadata, spec, status }: PriorityLevelC
 
 /** Each condition has a type, and one only. */
 export function validateConditions(conditions: readonly { readonly type?: string }[] = []): FieldError[] {
+  const isRepeat = repeatFinder();
   return conditions.flatMap(({ type }, i) => {
     const at = `status.conditions[${i}].type`;
     if (!type) return [required(at)];
-    return conditions.findIndex((other) => other.type === type) < i ? [duplicate(at, type)] : [];
+    return isRepeat(type) ? [duplicate(at, type)] : [];
   });
 }
 

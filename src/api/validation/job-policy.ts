@@ -4,6 +4,7 @@ import type { JobSpec } from '../objects.ts';
 import { countIndexes } from './job-indexes.ts';
 import { qualifiedName } from './names.ts';
 import { notNegative } from './numbers.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 const RULES_MAX = 20;
 const PATTERNS_MAX = 20;
@@ -50,6 +51,7 @@ function validateRule(rule: FailureRule, spec: JobSpec, at: string): FieldError[
 }
 
 function validateExitCodes(codes: NonNullable<FailureRule['onExitCodes']>, spec: JobSpec, at: string): FieldError[] {
+  const isRepeat = repeatFinder();
   const { operator, containerName, values } = codes;
   const errors = oneOf(operator, OPERATORS, `${at}.operator`);
   const { containers = [], initContainers = [] } = spec.template?.spec ?? {};
@@ -66,7 +68,7 @@ function validateExitCodes(codes: NonNullable<FailureRule['onExitCodes']>, spec:
   for (const [i, value] of values.entries()) {
     if (operator === 'In' && value === 0)
       errors.push(invalid(`${at}.values[${i}]`, value, 'must not be 0 for the In operator'));
-    if (values.indexOf(value) < i) errors.push(duplicate(`${at}.values[${i}]`, value));
+    if (isRepeat(value)) errors.push(duplicate(`${at}.values[${i}]`, value));
   }
   if (values.some((value, i) => (values[i - 1] ?? value) > value))
     errors.push(invalid(`${at}.values`, values, 'must be ordered'));

@@ -5,6 +5,7 @@ import { canonicalQuantity, compareQuantity, parseNano } from '../quantity.ts';
 import { qualifiedName } from './names.ts';
 import { isStandardResource, NOT_STANDARD } from './quota.ts';
 import { validateResourceName } from './resources.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 type Quantities = Readonly<Record<string, string | number>>;
 
@@ -13,11 +14,12 @@ const NANO = 1_000_000_000;
 
 /** A LimitRange, apart from its metadata (pkg/apis/core/validation, ValidateLimitRange). */
 export function validateLimitRange({ spec }: LimitRange): FieldError[] {
+  const isRepeat = repeatFinder();
   const limits = spec?.limits ?? [];
   return limits.flatMap((item, i) => {
     const at = `spec.limits[${i}]`;
     const errors = validateType(item.type ?? '', `${at}.type`);
-    if (limits.findIndex(({ type }) => type === item.type) < i) errors.push(duplicate(`${at}.type`, item.type));
+    if (isRepeat(item.type)) errors.push(duplicate(`${at}.type`, item.type));
     return [...errors, ...validateItem(item, at)];
   });
 }

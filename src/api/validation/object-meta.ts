@@ -63,10 +63,13 @@ export function validateTemplateMeta({ labels, annotations, ...others }: ObjectM
 
 /** Labels: qualified names with label values. */
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
-  return Object.entries(labels ?? {}).flatMap(([key, value]) => [
-    ...qualifiedName(key).map((why) => invalid(path, key, why)),
-    ...labelValue(value).map((why) => invalid(path, value, why)),
-  ]);
+  const errors: FieldError[] = [];
+  for (const key in labels) {
+    const value = labels[key] ?? '';
+    for (const why of qualifiedName(key)) errors.push(invalid(path, key, why));
+    for (const why of labelValue(value)) errors.push(invalid(path, value, why));
+  }
+  return errors;
 }
 
 /** Annotations: qualified names (case does not matter) with any text, 256 KiB together. */
@@ -101,7 +104,7 @@ function validateOwnerReferences(owners: readonly OwnerReference[]): FieldError[
       errors.push(
         invalid(
           'metadata.ownerReferences',
-          owners,
+          owners.slice(0, 10),
           `Only one reference can have Controller set to true. Found "true" in references for ${controller.kind}/${controller.name} and ${owner.kind}/${owner.name}`,
         ),
       );

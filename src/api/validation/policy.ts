@@ -7,6 +7,7 @@ import { countsNotNegative, share } from './numbers.ts';
 import { immutable, validateLabels } from './object-meta.ts';
 import { validateTolerations } from './placement.ts';
 import { validateResources } from './resources.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 /** The highest priority that users may give; what is above keeps the cluster alive. */
 const USER_PRIORITY_MAX = 1_000_000_000;
@@ -73,6 +74,7 @@ export function validatePriorityClassUpdate(now: PriorityClass, old: PriorityCla
 
 /** A RuntimeClass, apart from its metadata (pkg/apis/node/validation). */
 export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeClass): FieldError[] {
+  const isRepeat = repeatFinder();
   const errors = handler ? dns1123Label(handler).map((why) => invalid('handler', handler, why)) : [required('handler')];
   if (overhead?.podFixed !== undefined) errors.push(...validateResources({ limits: overhead.podFixed }, 'overhead'));
   errors.push(...validateLabels(scheduling?.nodeSelector, 'scheduling.nodeSelector'));
@@ -80,7 +82,7 @@ export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeC
   errors.push(...validateTolerations(tolerations, 'scheduling.tolerations'));
   const keys = tolerations.map(({ key, operator, value, effect }) => JSON.stringify([key, operator, value, effect]));
   for (const [i, key] of keys.entries())
-    if (keys.indexOf(key) < i) errors.push(duplicate(`scheduling.tolerations[${i}]`, tolerations[i]));
+    if (isRepeat(key)) errors.push(duplicate(`scheduling.tolerations[${i}]`, tolerations[i]));
   return errors;
 }
 

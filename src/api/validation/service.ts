@@ -221,6 +221,8 @@ export function validateServiceUpdate(service: Service, old: Service): FieldErro
     if (second !== undefined && now !== undefined && second !== now)
       errors.push(invalid('spec.clusterIPs[1]', spec.clusterIPs, 'may not change once set'));
   }
+  if (before.healthCheckNodePort && spec.healthCheckNodePort && spec.healthCheckNodePort !== before.healthCheckNodePort)
+    errors.push(forbiddenField('spec.healthCheckNodePort', 'field is immutable'));
   const isStill = spec.type === 'LoadBalancer' && before.type === 'LoadBalancer';
   if (isStill)
     errors.push(

@@ -4,6 +4,7 @@ import type { StorageClass, VolumeAttributesClass } from '../objects.ts';
 import { qualifiedName } from './names.ts';
 import { immutable } from './object-meta.ts';
 import { each, needed, unique, wellFormed, when } from './checks.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 const PARAMETERS_MAX = 512;
 const PARAMETER_BYTES_MAX = 256 * 1024;
@@ -26,7 +27,7 @@ export function validateStorageClass(storageClass: StorageClass): FieldError[] {
 }
 
 function validateTopologies(terms: NonNullable<StorageClass['allowedTopologies']>): FieldError[] {
-  const seen = new Set<string>();
+  const isRepeat = repeatFinder();
   return each('allowedTopologies', terms, ({ matchLabelExpressions: all = [] }, term) => {
     const at = `${term}.matchLabelExpressions`;
     const whole = JSON.stringify(all.map(({ key, values }) => `${key} ${values?.toSorted().join(' ')}`).toSorted());
@@ -41,7 +42,7 @@ function validateTopologies(terms: NonNullable<StorageClass['allowedTopologies']
         all.map(({ key }) => key),
         '.key',
       ),
-      ...when(all.length === 0 || seen.size === seen.add(whole).size, () => duplicate(at, '')),
+      ...when(all.length === 0 || isRepeat(whole), () => duplicate(at, '')),
     ];
   });
 }

@@ -5,6 +5,8 @@ import { validateMatchConditions } from './admission-match.ts';
 import { validateAdmissionRule } from './admission-rule.ts';
 import { validateLabelSelector } from './label-selector.ts';
 import { dns1035Label, dns1123Subdomain, portNumber } from './names.ts';
+import { repeatFinder } from '../repeat-finder.ts';
+import { oneOf } from './checks.ts';
 
 type Webhook = ValidatingWebhook & { readonly reinvocationPolicy?: string };
 type Service = NonNullable<ValidatingWebhook['clientConfig']['service']>;
@@ -18,13 +20,14 @@ const URL_FORM = '; desired format: https://host[/path]';
 export function validateWebhooks({
   webhooks = [],
 }: ValidatingWebhookConfiguration | MutatingWebhookConfiguration): FieldError[] {
+  const isRepeat = repeatFinder();
   return webhooks.flatMap((webhook, i) => {
     const at = `webhooks[${i}]`;
     const errors = [
       ...validateWebhook(webhook, at),
       ...validateVersions(webhook.admissionReviewVersions, `${at}.admissionReviewVersions`),
     ];
-    if (webhook.name && webhooks.findIndex(({ name }) => name === webhook.name) < i)
+    if (webhook.name && isRepeat(webhook.name))
       errors.push(duplicate(`${at}.name`, webhook.name));
     return errors;
   });
@@ -35,10 +38,10 @@ function validateWebhook(webhook: Partial<Webhook>, at: string): FieldError[] {
   const errors = [
     ...fullName(name, `${at}.name`),
     ...rules.flatMap((rule, i) => validateAdmissionRule(rule, `${at}.rules[${i}]`)),
-    ...oneOf(webhook.failurePolicy, ['Fail', 'Ignore'], `${at}.failurePolicy`),
-    ...oneOf(webhook.matchPolicy, ['Equivalent', 'Exact'], `${at}.matchPolicy`),
+    ...oneOf(`${at}.failurePolicy`, webhook.failurePolicy, ['Fail', 'Ignore']),
+    ...oneOf(`${at}.matchPolicy`, webhook.matchPolicy, ['Equivalent', 'Exact']),
     ...(sideEffects ? [] : [required(`${at}.sideEffects`, `must specify one of ${SIDE_EFFECTS.join(', ')}`)]),
-    ...oneOf(sideEffects, SIDE_EFFECTS, `${at}.sideEffects`),
+    ...oneOf(`${at}.sideEffects`, sideEffects, SIDE_EFFECTS),
   ];
   if (timeoutSeconds < 1 || timeoutSeconds > TIMEOUT_SECONDS_MAX)
     errors.push(invalid(`${at}.timeoutSeconds`, timeoutSeconds, 'the timeout value must be between 1 and 30 seconds'));
@@ -46,14 +49,10 @@ function validateWebhook(webhook: Partial<Webhook>, at: string): FieldError[] {
     ...errors,
     ...validateLabelSelector(webhook.namespaceSelector, `${at}.namespaceSelector`),
     ...validateLabelSelector(webhook.objectSelector, `${at}.objectSelector`),
-    ...oneOf(webhook.reinvocationPolicy, ['IfNeeded', 'Never'], `${at}.reinvocationPolicy`),
+    ...oneOf(`${at}.reinvocationPolicy`, webhook.reinvocationPolicy, ['IfNeeded', 'Never']),
     ...validateClient(clientConfig ?? {}, `${at}.clientConfig`),
     ...validateMatchConditions(matchConditions, false, `${at}.matchConditions`),
   ];
-}
-
-function oneOf(value: string | undefined, valid: readonly string[], at: string): FieldError[] {
-  return value === undefined || value === '' || valid.includes(value) ? [] : [notSupported(at, value, valid)];
 }
 
 /** A name as `pods.example.com`: it tells who refused. */
@@ -67,10 +66,11 @@ function fullName(name: string, at: string): FieldError[] {
 }
 
 function validateVersions(versions: readonly string[] = [], at: string): FieldError[] {
+  const isRepeat = repeatFinder();
   const accepted = REVIEW_VERSIONS.join(', ');
   if (versions.length === 0) return [required(at, `must specify one of ${accepted}`)];
   const errors = versions.flatMap((version, i) =>
-    versions.indexOf(version) < i
+    isRepeat(version)
       ? [invalid(`${at}[${i}]`, version, 'duplicate version')]
       : dns1035Label(version).map((why) => invalid(`${at}[${i}]`, version, why)),
   );

@@ -3,6 +3,7 @@ import { addressWarning } from './address-warnings.ts';
 import { labelDeprecation, selectorWarnings, termWarnings } from './node-labels.ts';
 import { portWarnings } from './port-warnings.ts';
 import { fractionWarning, volumeWarnings } from './volume-warnings.ts';
+import { repeatFinder } from '../repeat-finder.ts';
 
 const SECCOMP = 'seccomp.security.alpha.kubernetes.io/pod';
 const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
@@ -109,6 +110,7 @@ interface Surroundings {
 }
 
 function containerWarnings([container, at]: Placed, surroundings: Surroundings, path: string): string[] {
+  const isRepeat = repeatFinder();
   const { name, securityContext = {}, resources, env = [] } = container;
   const annotations = surroundings.metadata.annotations ?? {};
   const warnings: string[] = [];
@@ -126,7 +128,7 @@ function containerWarnings([container, at]: Placed, surroundings: Surroundings, 
     ...bytesWarnings(resources?.limits, `${at}.resources.limits`),
     ...bytesWarnings(resources?.requests, `${at}.resources.requests`),
     ...env.flatMap((variable, i) => {
-      const isHiding = env.slice(0, i).some((before) => before.name === variable.name);
+      const isHiding = isRepeat(variable.name);
       const reference = `$(${variable.name})`;
       const { value = '' } = variable;
       const isFine = variable.valueFrom === undefined && value !== reference && value.includes(reference);
@@ -161,8 +163,9 @@ function repeated<Field extends string>(
   field: Field,
   at: string,
 ): string[] {
+  const isRepeat = repeatFinder();
   return items.flatMap((item, i) =>
-    items.slice(0, i).some((before) => before[field] === item[field])
+    isRepeat(item[field])
       ? [`${at}[${i}].${field}: duplicate ${field} "${item[field] ?? ''}"`]
       : [],
   );

@@ -1,5 +1,6 @@
 import type { ContainerPort } from '../objects.ts';
 import type { Placed } from './pod-warnings.ts';
+import { withEarlier } from './pairs.ts';
 
 type PlacedPort = readonly [port: ContainerPort, path: string];
 
@@ -8,14 +9,11 @@ export function portWarnings(containers: readonly Placed[]): string[] {
   const ports = containers.flatMap(([{ ports = [] }, at]) =>
     ports.map((port, i): PlacedPort => [port, `${at}.ports[${i}]`]),
   );
-  return ports.flatMap((port, i) => {
-    const before = ports.slice(0, i);
-    return [
-      ...hostIpWarning(port),
-      ...before.flatMap((other) => overlapWarning(port, other)),
-      ...nameWarning(port, before),
-    ];
-  });
+  return withEarlier(ports, (port, before) => [
+    ...hostIpWarning(port),
+    ...before.flatMap((other) => overlapWarning(port, other)),
+    ...nameWarning(port, before),
+  ]);
 }
 
 function hostIpWarning([port, at]: PlacedPort): string[] {

@@ -1,5 +1,6 @@
 import type { PersistentVolumeClaim, Volume, VolumeProjection } from '../objects.ts';
 import { canonicalQuantity, parseNano } from '../quantity.ts';
+import { withEarlier } from './pairs.ts';
 
 /** Plugins that are gone, by the field of a volume that asks for them. */
 const GONE_PLUGINS: Readonly<Record<string, string>> = {
@@ -86,9 +87,8 @@ function mappingsOf(items: readonly { readonly path: string }[] = [], source = '
 
 /** Each pair of files of which one is the other, or would have to be a folder. */
 function overlaps(mappings: readonly Mapping[]): string[] {
-  return mappings.flatMap((mapping, i) =>
-    mappings
-      .slice(0, i)
+  return withEarlier(mappings, (mapping, earlier) =>
+    earlier
       .filter((before) => isWithin(before.path, mapping.path) || isWithin(mapping.path, before.path))
       .map((before) => `${described(mapping)} with ${described(before)}`),
   );

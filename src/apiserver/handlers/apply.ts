@@ -19,6 +19,7 @@ import { isTrue } from '../../api/query-flag.ts';
 import { parseJson } from '../../api/exact-json.ts';
 import { copyJson } from '../../api/copy-json.ts';
 import { isSameValue } from '../../api/apply/compare.ts';
+import { breathe } from '../next-turn.ts';
 
 /** PATCH with a configuration that somebody applies (server-side apply, KEP-555); what is missing is made. */
 export async function handleApply(endpoint: Endpoint): Promise<void> {
@@ -28,11 +29,13 @@ export async function handleApply(endpoint: Endpoint): Promise<void> {
   checkFieldManager(query, 'PatchOptions', true);
   const request = { ...objectRequest(endpoint, 'PatchOptions'), fieldManager: null };
   const config = readConfig((await exchange.readBody()).toString('utf8'), expected, (text) => exchange.warn(text));
+  await breathe();
   const scope = writeScope(api.registry, request, query.get('fieldManager') ?? '');
   const isForced = isTrue(query.get('force'));
   const hasNulls = endpoint.view.kind.isCustom === true && holdsNull({ ...config, metadata: {} });
   const change: Change = async (current) => {
     checkConfig(config, expected, endpoint);
+    await breathe();
     const live = managedOf(current);
     // A copy: the merged object shares its values, and is altered before a second attempt.
     const applied = await applyForKubectl(live, { ...scope, config: copyJson(config), isForced });

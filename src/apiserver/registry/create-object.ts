@@ -11,6 +11,7 @@ import { hasStatus, type KindView } from './kind-view.ts';
 import { ensureNamespace, fillMeta, generateName, metaOf, dropRepeatedOwners, zeroObject } from './object-meta.ts';
 import { storeReserved } from './store-reserved.ts';
 import type { StrategyContext } from './strategy.ts';
+import { breathe } from '../next-turn.ts';
 
 /** How often a generated name is made anew when it is taken (KEP-4420). */
 const GENERATE_ATTEMPTS_MAX = 8;
@@ -44,6 +45,7 @@ export async function createObject(
 
 async function createOnce(core: RegistryCore, request: ObjectRequest, object: UnknownObject): Promise<UnknownObject> {
   const { view, signal } = request;
+  await breathe();
   const context = strategyContext(core, request);
   ensureNamespace(object, view, request.namespace);
   if (view.strategy.review !== undefined) return review(core, request, object, context);
@@ -59,7 +61,9 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
   view.kind.schema.applyDefaults(object);
   await view.strategy.prepareForCreate?.(object, context);
   const named = { ...context, name: metaOf(object).name ?? '' };
+  await breathe();
   checkNew(object, view, named);
+  await breathe();
   for (const warning of warningsOf(view.resource, object, null)) request.warn(warning);
   view.strategy.canonicalize?.(object);
   if (request.isAdmitted) await core.admission.validate(attributes, signal);

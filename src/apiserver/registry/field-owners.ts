@@ -8,6 +8,7 @@ import { rfc3339 } from '../../api/time.ts';
 import type { ObjectRequest, RegistryCore } from './core.ts';
 import { hasStatus, type KindView } from './kind-view.ts';
 import { metaOf, zeroObject } from './object-meta.ts';
+import { breathe } from '../next-turn.ts';
 
 /** An object apart from its `metadata.managedFields`. Entries of the store are as this server or an upstream one wrote them. */
 export function managedOf(object: UnknownObject): Managed {
@@ -27,7 +28,7 @@ export function writeScope(core: RegistryCore, request: ObjectRequest, manager: 
   const isWritten = (field: string): boolean =>
     subresource === 'status' ? field === 'status' : field !== 'status' || !hasStatus(view);
   const writer = { manager, apiVersion: view.apiVersion, subresource, time: rfc3339(core.clock.nowMs()) };
-  return { writer, versions: versionsOf(core, request), isWritten };
+  return { writer, versions: versionsOf(core, request), isWritten, pause: breathe };
 }
 
 /**
@@ -43,6 +44,7 @@ export async function trackFields(
 ): Promise<void> {
   const { fieldManager, subresource } = request;
   if (fieldManager === null) return;
+  await breathe();
   const live = managedOf(old ?? zeroObject(request.view));
   const sent = subresource === '' ? metaOf(object).managedFields : undefined;
   const entries = sent === undefined || isSameValue(sent, live.entries) ? live.entries : entriesSent(sent, live);

@@ -16,6 +16,7 @@ import { viewRules } from './view-subresource.ts';
 import { decodedAnew, keepStoredForm } from './stored-form.ts';
 import { isSameValue } from '../../api/apply/compare.ts';
 import { withAmountsOf } from '../../api/schema/same-amounts.ts';
+import { breathe } from '../next-turn.ts';
 
 /**
  * Makes the new object from the current one, of which it gets a copy of its own; may be called again after a conflict.
@@ -124,13 +125,19 @@ async function plan(core: RegistryCore, request: ObjectRequest, current: StoredI
   const { view, isDryRun, signal } = request;
   const stored = await view.loaded(current, signal);
   const asStored = view.read(stored);
+  await breathe();
   const old = decodedAnew(asStored, view);
-  const changed = await change(copyJson(old));
+  await breathe();
+  const own = copyJson(old);
+  await breathe();
+  const changed = await change(own);
   if (changed === null) return { object: asStored };
   checkIdentity(changed, old, request);
   const context = strategyContext(core, request);
   const object = await prepare(core, request, changed, old, context);
+  await breathe();
   if (old !== asStored) keepStoredForm(object, old, asStored);
+  await breathe();
   let text = await view.textOf(object, signal);
   metaOf(object).resourceVersion = String(current.revision);
   // Texts that differ only in times or in the order of their keys are of one length.
@@ -184,6 +191,7 @@ async function prepare(
     await core.admission.mutate(attributes, signal);
     view.kind.schema.applyDefaults(object);
   }
+  await breathe();
   const isCompared = view.kind.isCustom !== true && subresource !== 'status';
   const old = isCompared ? withAmountsOf(before, object, view.kind.definition) : before;
   const rules = rulesOf(view, subresource);
@@ -191,6 +199,7 @@ async function prepare(
   if (subresource === 'status') keepAllButStatus(object, old);
   await rules.prepareForUpdate?.(object, old, context);
   if (rules.keepsGeneration !== true) countGeneration(object, old, view);
+  await breathe();
   const errorsOf = (one: UnknownObject): FieldError[] => [
     ...validateObjectMetaUpdate(metaOf(one), metaOf(old), view.strategy.takesAnyFinalizer),
     ...(subresource === '' ? (view.strategy.validate?.(one, context) ?? []) : []),

@@ -12,6 +12,7 @@ export const jobStrategy: Strategy = {
     const { metadata = {}, spec } = object as Job;
     if (spec?.template === undefined) return;
     const { name = '', uid = '' } = metadata;
+    const hasOwnLabels = metadata.labels !== undefined && metadata.labels !== spec.template.metadata?.labels;
     if (spec.manualSelector !== true) {
       const labels = {
         'job-name': name,
@@ -22,7 +23,7 @@ export const jobStrategy: Strategy = {
       spec.template.metadata = { ...spec.template.metadata, labels: { ...labels, ...spec.template.metadata?.labels } };
       spec.selector = { ...spec.selector, matchLabels: { [UID_LABEL]: uid, ...spec.selector?.matchLabels } };
     }
-    if (Object.keys(metadata.labels ?? {}).length === 0 && spec.template.metadata?.labels !== undefined)
+    if (!hasOwnLabels && spec.template.metadata?.labels !== undefined)
       metadata.labels = { ...spec.template.metadata.labels };
   },
   validate: (object) => (isNew(object) ? validateJob(object as Job) : []),

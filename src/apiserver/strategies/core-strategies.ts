@@ -28,6 +28,7 @@ import { eventConversion } from '../registry/event-conversion.ts';
 import type { Strategy } from '../registry/strategy.ts';
 import { bindPod } from './pod-binding.ts';
 import { SUCCESS } from './success.ts';
+import { pathSegmentName } from '../../api/validation/names.ts';
 
 /** How long Events live, as upstream's --event-ttl. */
 const EVENT_TTL_SECONDS = 3600;
@@ -88,6 +89,7 @@ export const leaseStrategy: Strategy = {
 export const eventStrategy: Strategy = {
   allowCreateOnUpdate: true,
   ttlSeconds: () => EVENT_TTL_SECONDS,
+  validateName: (name) => pathSegmentName(name),
   validate: (object) => {
     const isNew = object.apiVersion !== 'v1' && !object.metadata?.resourceVersion;
     const stored = storedForm(object);

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type {
   HorizontalPodAutoscaler,
   LimitRange,
@@ -19,6 +20,7 @@ import {
 import { validateQuota, validateQuotaStatus, validateQuotaUpdate } from '../../api/validation/quota.ts';
 import { autoscalerConversion } from '../registry/autoscaler-conversion.ts';
 import type { Strategy } from '../registry/strategy.ts';
+import { metaOf } from '../registry/object-meta.ts';
 
 /** Kinds that bound what pods get and how they go. */
 
@@ -51,6 +53,9 @@ export const disruptionBudgetStrategy: Strategy = {
 
 export const limitRangeStrategy: Strategy = {
   allowCreateOnUpdate: true,
+  prepareForCreate(object) {
+    metaOf(object).name ||= randomUUID();
+  },
   validate: (object) => validateLimitRange(object as LimitRange),
 };
 

@@ -24,11 +24,17 @@ import {
 import type { Strategy } from '../registry/strategy.ts';
 import { scaleSubresource } from './scale.ts';
 import { isFields } from '../../api/patch/safe-keys.ts';
+import { TEMPLATE_GENERATION } from '../../api/defaults/default-workload.ts';
+import { metaOf } from '../registry/object-meta.ts';
 
 const COUNTS = ['replicas', 'readyReplicas', 'availableReplicas', 'observedGeneration'];
 
 /** Deployments (pkg/registry/apps/deployment). */
 export const deploymentStrategy: Strategy = {
+  // Its annotations are copied to its ReplicaSets, so they count as its spec does.
+  prepareForUpdate(object, { metadata: old }) {
+    if (!sameJson(object.metadata?.annotations, old?.annotations)) metaOf(object).generation = (old?.generation ?? 0) + 1;
+  },
   validate: (object) => validateDeployment(object as Deployment),
   validateUpdate: (object, old) => validateWorkloadUpdate(object as Deployment, old as Deployment),
   subresources: {
@@ -96,7 +102,6 @@ export const statefulSetStrategy: Strategy = {
   },
 };
 
-const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 const SCHEDULED_COUNTS = [
   'currentNumberScheduled',
   'numberMisscheduled',

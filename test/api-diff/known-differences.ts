@@ -1,0 +1,12 @@
+import type { Case } from './cases.ts';
+
+/** The cases in which our server is meant to answer otherwise than kube-apiserver 1.36, by their ids. */
+const KNOWN: readonly (readonly [RegExp, why: string])[] = [
+  [/spec\.schedulingGroup/, 'gang scheduling works here; upstream drops the field'],
+  [/StatefulSet .*maxUnavailable/, 'the controller honours it; upstream drops the field'],
+  [/Service .*nodePort: (?:negative|huge)/, 'a dry run checks the range of node ports, as a real write does'],
+];
+
+export function isKnownDifference({ id }: Case): boolean {
+  return KNOWN.some(([pattern]) => pattern.test(id));
+}
