@@ -11,7 +11,8 @@ export function copyJson<T>(value: T): T {
   const fields = value as Record<string, unknown>;
   const names = Object.keys(fields);
   // Spreading keeps a key `__proto__` as a key, and so does writing to one that is there. It is slow for a large map.
-  const copy: Record<string, unknown> = names.length > SPREAD_KEYS_MAX && !Object.hasOwn(fields, '__proto__') ? {} : { ...fields };
+  const copy: Record<string, unknown> =
+    names.length > SPREAD_KEYS_MAX && !Object.hasOwn(fields, '__proto__') ? {} : { ...fields };
   const isFilled = names.length <= SPREAD_KEYS_MAX;
   for (const name of names) {
     const inner = fields[name];

@@ -5,6 +5,10 @@ const KNOWN: readonly (readonly [RegExp, why: string])[] = [
   [/spec\.schedulingGroup/, 'gang scheduling works here; upstream drops the field'],
   [/StatefulSet .*maxUnavailable/, 'the controller honours it; upstream drops the field'],
   [/Service .*nodePort: (?:negative|huge)/, 'a dry run checks the range of node ports, as a real write does'],
+  [
+    /(?:spec\.resources\.claims|spec\.overhead|\.dependencies): empty/,
+    'an empty list or map is no value here; upstream refuses these',
+  ],
 ];
 
 export function isKnownDifference({ id }: Case): boolean {

@@ -31,12 +31,21 @@ const definitionWith = (plural: string, spec: object): object => ({
     group: 'example.com',
     scope: 'Cluster',
     names: { kind: 'Bed', plural },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', properties: { spec } } } }],
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', properties: { spec } } },
+      },
+    ],
   },
 });
 
 void t.test('the same amount in another unit changes neither an immutable field nor the generation', async (t) => {
-  const sized = (storage: string): object => ({ spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } });
+  const sized = (storage: string): object => ({
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } },
+  });
   await send('POST', `${CORE}/persistentvolumeclaims`, { metadata: { name: 'sack' }, ...sized('1Gi') });
   t.equal((await send('PATCH', `${CORE}/persistentvolumeclaims/sack`, sized('1073741824'), MERGE)).code, 200);
   t.equal((await send('PATCH', `${CORE}/persistentvolumeclaims/sack`, sized('1073741825'), MERGE)).code, 422);
@@ -45,20 +54,26 @@ void t.test('the same amount in another unit changes neither an immutable field 
     template: templateWith({ resources: { limits: { memory } }, env: [{ name: 'A', value }] }),
   });
   await send('POST', `${CORE}/podtemplates`, { metadata: { name: 'units' }, ...limited('1Ki', '1Ki') });
-  const generationAfter = async (patch: object): Promise<unknown> => (await send('PATCH', `${CORE}/podtemplates/units`, patch, MERGE)).json?.['metadata'];
+  const generationAfter = async (patch: object): Promise<unknown> =>
+    (await send('PATCH', `${CORE}/podtemplates/units`, patch, MERGE)).json?.['metadata'];
   t.match(await generationAfter(limited('1024', '1Ki')), { generation: 1 });
   t.match(await generationAfter(limited('1024', '1024')), { generation: 2 }, 'a text is no amount');
 });
 
 void t.test('a StatefulSet that names RollingUpdate can change to OnDelete', async (t) => {
-  const spec = { selector: { matchLabels: labels }, template: templateWith(), updateStrategy: { type: 'RollingUpdate' } };
+  const spec = {
+    selector: { matchLabels: labels },
+    template: templateWith(),
+    updateStrategy: { type: 'RollingUpdate' },
+  };
   await send('POST', `${APPS}/statefulsets`, { metadata: { name: 'hoe' }, spec });
   const patch = { spec: { updateStrategy: { type: 'OnDelete' } } };
   t.equal((await send('PATCH', `${APPS}/statefulsets/hoe`, patch, MERGE)).code, 200);
 });
 
 void t.test('a ReplicationController leaves its pods unless the delete says otherwise', async (t) => {
-  for (const name of ['old', 'told']) await send('POST', `${CORE}/replicationcontrollers`, { metadata: { name }, spec: { template: templateWith() } });
+  for (const name of ['old', 'told'])
+    await send('POST', `${CORE}/replicationcontrollers`, { metadata: { name }, spec: { template: templateWith() } });
   const kept = await call(cluster, 'DELETE', `${CORE}/replicationcontrollers/old`);
   t.same((kept.json?.['metadata'] as { finalizers?: string[] } | undefined)?.finalizers, ['orphan']);
   await call(cluster, 'DELETE', `${CORE}/replicationcontrollers/told?propagationPolicy=Background`);
@@ -75,19 +90,37 @@ void t.test('a search path of DNS may hold underscores', async (t) => {
 });
 
 void t.test('the schema of a definition is decoded as a type at every depth', async (t) => {
-  const create = async (spec: object): Promise<Answer> => send('POST', `${DEFINITIONS}?dryRun=All`, definitionWith('pots', spec));
+  const create = async (spec: object): Promise<Answer> =>
+    send('POST', `${DEFINITIONS}?dryRun=All`, definitionWith('pots', spec));
   t.equal((await create({ type: 'object', properties: null, oneOf: null, default: null })).code, 201);
   t.equal((await create({ type: 'array', items: { type: 'string', minLength: '3' } })).code, 400);
-  t.notMatch((await create({ type: 'object', additionalProperties: { type: 'string', examples: ['a'] } })).text, 'examples');
+  t.notMatch(
+    (await create({ type: 'object', additionalProperties: { type: 'string', examples: ['a'] } })).text,
+    'examples',
+  );
 });
 
 void t.test('a custom kind refuses an applied null, and unknown fields in embedded metadata', async (t) => {
-  const template = { type: 'object', 'x-kubernetes-embedded-resource': true, 'x-kubernetes-preserve-unknown-fields': true };
-  await send('POST', DEFINITIONS, definitionWith('beds', { type: 'object', properties: { size: { type: 'string' }, template } }));
+  const template = {
+    type: 'object',
+    'x-kubernetes-embedded-resource': true,
+    'x-kubernetes-preserve-unknown-fields': true,
+  };
+  await send(
+    'POST',
+    DEFINITIONS,
+    definitionWith('beds', { type: 'object', properties: { size: { type: 'string' }, template } }),
+  );
   const beds = '/apis/example.com/v1/beds';
   await until(async () => (await call(cluster, 'GET', beds)).code === 200);
-  const bed = (spec: object): object => ({ apiVersion: 'example.com/v1', kind: 'Bed', metadata: { name: 'one' }, spec });
-  const apply = async (spec: object): Promise<Answer> => send('PATCH', `${beds}/one?fieldManager=test`, bed(spec), APPLY);
+  const bed = (spec: object): object => ({
+    apiVersion: 'example.com/v1',
+    kind: 'Bed',
+    metadata: { name: 'one' },
+    spec,
+  });
+  const apply = async (spec: object): Promise<Answer> =>
+    send('PATCH', `${beds}/one?fieldManager=test`, bed(spec), APPLY);
 
   const refused = await apply({ size: null });
   t.equal(refused.code, 422);
@@ -95,7 +128,10 @@ void t.test('a custom kind refuses an applied null, and unknown fields in embedd
   t.equal((await send('POST', `${beds}?dryRun=All`, bed({ size: null }))).code, 201, 'a create drops the null');
   const odd = { template: { apiVersion: 'v1', kind: 'Pod', metadata: { odd: 1 } } };
   t.match((await apply(odd)).text, '.spec.template.metadata.odd: field not declared in schema');
-  t.match((await send('POST', `${beds}?fieldValidation=Strict`, bed(odd))).json?.['message'], 'unknown field "spec.template.metadata.odd"');
+  t.match(
+    (await send('POST', `${beds}?fieldValidation=Strict`, bed(odd))).json?.['message'],
+    'unknown field "spec.template.metadata.odd"',
+  );
 });
 
 void t.test('an object with very many faults gets a bounded answer', async (t) => {
@@ -104,7 +140,12 @@ void t.test('an object with very many faults gets a bounded answer', async (t) =
   t.equal(refused.code, 422);
   t.equal(causesOf(refused).length, 1000);
 
-  const keyed = (value: string): object => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'keys' }, data: Object.fromEntries(many(3000, (i) => [`k${i}`, value])) });
+  const keyed = (value: string): object => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'keys' },
+    data: Object.fromEntries(many(3000, (i) => [`k${i}`, value])),
+  });
   await send('PATCH', `${CORE}/configmaps/keys?fieldManager=one`, keyed('a'), APPLY);
   const conflict = await send('PATCH', `${CORE}/configmaps/keys?fieldManager=two`, keyed('b'), APPLY);
   t.match(conflict.text, 'Apply failed with 3000 conflicts');

@@ -95,7 +95,8 @@ export async function applyConfig(live: Managed, request: ApplyRequest): Promise
   const last = known.find((entry) => entryId(entry) === entryId(applied));
   const others = known.filter((entry) => entry !== last);
   const merged = await step(() => mergeConfig(live.object, config, type) as UnknownObject);
-  const owned = last === undefined ? [] : [...others, { ...applied, fieldsV1: await step(() => fieldsOf(config, type)) }];
+  const owned =
+    last === undefined ? [] : [...others, { ...applied, fieldsV1: await step(() => fieldsOf(config, type)) }];
   const object = await pruned(merged, { last, apiVersion: writer.apiVersion, owned, versions, step });
   const changes = await changesByVersion({ object: live.object, entries: others }, object, request);
   const conflicts = await step(() => others.flatMap((entry) => conflictsOf(entry, changes)));

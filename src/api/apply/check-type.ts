@@ -68,7 +68,7 @@ class TypeCheck {
 
   #map(map: Readonly<Record<string, unknown>>, type: MapType, path: string): void {
     for (const name of Object.keys(map)) {
- const value = map[name];
+      const value = map[name];
       if (this.problems.length >= PROBLEMS_MAX) return;
       const field = type.field(name);
       if (field === undefined) return this.#add(`${path}.${name}`, 'field not declared in schema');

@@ -9,7 +9,8 @@ export function inOrder(set: FieldSet): FieldSet {
   // `.` and the names of fields are in the order of their text.
   const isPlain = elements.every((element) => element < 'g');
   const ordered: Record<string, FieldSet> = {};
-  for (const element of isPlain ? elements.sort() : sortedItems(elements)) ordered[element] = inOrder(set[element] ?? NO_FIELDS);
+  for (const element of isPlain ? elements.sort() : sortedItems(elements))
+    ordered[element] = inOrder(set[element] ?? NO_FIELDS);
   return ordered;
 }
 

@@ -19,7 +19,7 @@ function addFields(value: unknown, type: MergeType, path: string[], found: Field
 
 function addMap(map: Readonly<Record<string, unknown>>, type: MapType, path: string[], found: FieldSetBuilder): void {
   for (const name of Object.keys(map)) {
- const value = map[name];
+    const value = map[name];
     path.push(`f:${name}`);
     addFields(value, type.field(name) ?? ANY, path, found);
     // A struct's field is known by what is in it; a key of a map is something of its own.

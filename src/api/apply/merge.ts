@@ -33,8 +33,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 function mergeMaps(live: Fields, config: Fields, type: MapType): Fields {
   const merged: Record<string, unknown> = { ...live };
-  for (const name of Object.keys(config))
-    merged[name] = mergeConfig(live[name], config[name], type.field(name) ?? ANY);
+  for (const name of Object.keys(config)) merged[name] = mergeConfig(live[name], config[name], type.field(name) ?? ANY);
   return merged;
 }
 

@@ -26,7 +26,7 @@ function withoutKeys(map: Readonly<Record<string, unknown>>, gone: FieldSet, typ
   if (type.isAtomic) return null;
   const left: Record<string, unknown> = {};
   for (const name of Object.keys(map)) {
- const value = map[name];
+    const value = map[name];
     const element = `f:${name}`;
     if (!hasField(gone, [element]))
       left[name] = withoutFields(value, gone[element] ?? NO_FIELDS, type.field(name) ?? ANY);
@@ -39,7 +39,7 @@ export function withStructs(set: FieldSet, type: MergeType | undefined): FieldSe
   if (isEmptySet(set)) return NO_FIELDS;
   const result: Record<string, FieldSet> = {};
   for (const element of Object.keys(set)) {
- const below = set[element] ?? NO_FIELDS;
+    const below = set[element] ?? NO_FIELDS;
     if (element === '.') continue;
     const name = element.slice(2);
     const isField = element.startsWith('f:');

@@ -148,7 +148,7 @@ function listMap(schema: JsonSchema, path: string): FieldError[] {
       ...errors,
       invalid(`${path}.items.type`, items.type ?? '', "must be object if parent array's x-kubernetes-list-type is map"),
     ];
-  for (const [i, key] of keys.entries()) {
+  for (const key of keys) {
     const field = items.properties?.[key];
     if (field === undefined) errors.push(invalid(keysPath, keys, 'entries must all be names of item properties'));
     else if (field.type === 'array' || field.type === 'object')

@@ -109,7 +109,10 @@ function conform(value: unknown, shape: FieldShape, shapes: Shapes, place: Place
       if (!isRecord(value)) throw mismatch(value, place, `map[string]${goType(shape.values)}`);
       for (const key of Object.keys(value)) {
         const inner = value[key];
-        const next = inner === null ? zero(shape.values) : conform(inner, shape.values, shapes, place);
+        const next =
+          inner === null && shape.values.type !== 'object'
+            ? zero(shape.values)
+            : conform(inner ?? {}, shape.values, shapes, place);
         if (next !== inner) value[key] = next; // a write costs much in a map of 100,000 keys
       }
       return value;

@@ -1,5 +1,5 @@
 import type { FieldError } from '../field-error.ts';
-import { duplicate, invalid, notSupported, required } from '../field-error.ts';
+import { duplicate, invalid, required } from '../field-error.ts';
 import type { MutatingWebhookConfiguration, ValidatingWebhook, ValidatingWebhookConfiguration } from '../objects.ts';
 import { validateMatchConditions } from './admission-match.ts';
 import { validateAdmissionRule } from './admission-rule.ts';
@@ -27,8 +27,7 @@ export function validateWebhooks({
       ...validateWebhook(webhook, at),
       ...validateVersions(webhook.admissionReviewVersions, `${at}.admissionReviewVersions`),
     ];
-    if (webhook.name && isRepeat(webhook.name))
-      errors.push(duplicate(`${at}.name`, webhook.name));
+    if (webhook.name && isRepeat(webhook.name)) errors.push(duplicate(`${at}.name`, webhook.name));
     return errors;
   });
 }

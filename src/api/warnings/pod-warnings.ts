@@ -165,8 +165,6 @@ function repeated<Field extends string>(
 ): string[] {
   const isRepeat = repeatFinder();
   return items.flatMap((item, i) =>
-    isRepeat(item[field])
-      ? [`${at}[${i}].${field}: duplicate ${field} "${item[field] ?? ''}"`]
-      : [],
+    isRepeat(item[field]) ? [`${at}[${i}].${field}: duplicate ${field} "${item[field] ?? ''}"`] : [],
   );
 }

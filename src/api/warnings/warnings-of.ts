@@ -78,7 +78,10 @@ const BY_RESOURCE: ReadonlyMap<string, Warnings> = new Map<string, Warnings>([
   ['endpoints', (object) => ofEndpoints(object as Endpoints)],
   ['endpointslices.discovery.k8s.io', (object) => (object['addressType'] === 'FQDN' ? [FQDN_DEPRECATED] : [])],
   ['secrets', (object) => ofSecret(object as Secret)],
-  ['csidrivers.storage.k8s.io', (object, old) => (isNewSpec(object, old) ? ofCsiDriver(object as unknown as CSIDriver) : [])],
+  [
+    'csidrivers.storage.k8s.io',
+    (object, old) => (isNewSpec(object, old) ? ofCsiDriver(object as unknown as CSIDriver) : []),
+  ],
   ['customresourcedefinitions.apiextensions.k8s.io', ofDefinition],
   ['nodes', (object) => ofNode(object as Node)],
   ['serviceaccounts', ofServiceAccount],

@@ -33,7 +33,8 @@ const COUNTS = ['replicas', 'readyReplicas', 'availableReplicas', 'observedGener
 export const deploymentStrategy: Strategy = {
   // Its annotations are copied to its ReplicaSets, so they count as its spec does.
   prepareForUpdate(object, { metadata: old }) {
-    if (!sameJson(object.metadata?.annotations, old?.annotations)) metaOf(object).generation = (old?.generation ?? 0) + 1;
+    if (!sameJson(object.metadata?.annotations, old?.annotations))
+      metaOf(object).generation = (old?.generation ?? 0) + 1;
   },
   validate: (object) => validateDeployment(object as Deployment),
   validateUpdate: (object, old) => validateWorkloadUpdate(object as Deployment, old as Deployment),
