@@ -111,7 +111,7 @@ async function pageUrl(
   const api = server === LOCAL_API ? await apiUrl(boardFiles()).catch(() => server) : server;
   const found = await findPage(client, new URL(api).hostname);
   process.stderr.write(
-    `A browser warns until it trusts your home's certificate, whose SHA-256 is\n${found.fingerprint}\n\n`,
+    `A browser warns until it trusts your home's certificate, whose SHA-256 is\n${found.fingerprint}\nThat ends the warning at the page's name, not at its address: add --url https://bramble.local\n\n`,
   );
   return found.url;
 }

@@ -1,5 +1,4 @@
 import { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import type { ApiClient } from '../client/api-client.ts';
 import { secrets } from '../client/resources.ts';
@@ -26,9 +25,8 @@ export async function findPage(client: ApiClient, host: string, ports = [443, PA
     if (certificate === undefined) continue;
     const secret = await client.get(secrets, 'kube-system', 'bramble-home-authority');
     const authority = new X509Certificate(Buffer.from(secret.data?.['tls.crt'] ?? '', 'base64'));
-    const name = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
-    const isPage = name !== undefined && certificate.subject === `CN=${PAGE_SUBJECT}`;
-    if (isPage && certificate.verify(authority.publicKey))
+    // The authority signs no addresses, so the page is known by its subject.
+    if (certificate.subject === `CN=${PAGE_SUBJECT}` && certificate.verify(authority.publicKey))
       return { url: new URL(`https://${host}:${port}/`).href, fingerprint: authority.fingerprint256 };
   }
   throw new Error(

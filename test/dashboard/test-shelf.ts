@@ -81,7 +81,7 @@ export async function startTestShelf({ network = '127.0.0', ...more }: TestShelf
     },
     bindAddress: '127.0.0.1',
     port: await freePort(),
-    certificate: pageCertificate({ client, files, altNames: ['127.0.0.1'], clock, log }),
+    certificate: pageCertificate({ client, files, altNames: ['bramble.local', '127.0.0.1'], clock, log }),
     assetFolder: join(folder, 'page'),
     probe: async (address: string) =>
       [...unplugged].some((name) => addressOf(name) === address) ? 'silent' : 'answers',
