@@ -17,6 +17,9 @@ const RACK_LAST = ['plugs', 'boards', 'down'];
 /** These want a cluster in which nothing has happened yet. */
 const RACK_FIRST = ['cluster'];
 
+/** Proofs that take a quarter of an hour, and run only when named. */
+const BY_NAME = ['test/rack/upgrade.test.ts'];
+
 const words = process.argv.slice(2);
 const prefixes = words.filter((word) => !word.startsWith('--'));
 const isRoot = process.getuid?.() === 0;
@@ -25,7 +28,9 @@ if (words.includes('--long')) process.env['BRAMBLE_TEST_LONG'] = '1';
 if (prefixes.length === 0) process.env['BRAMBLE_TEST_DOWN'] = '1';
 
 const chosen = globSync('test/**/*.test.ts')
-  .filter((file) => prefixes.length === 0 || prefixes.some((prefix) => file.startsWith(prefix)))
+  .filter((file) =>
+    prefixes.length === 0 ? !BY_NAME.includes(file) : prefixes.some((prefix) => file.startsWith(prefix)),
+  )
   .toSorted();
 if (chosen.length === 0) throw new Error(`no test file begins with ${prefixes.join(' or ')}`);
 const onRack = chosen.filter((file) => file.startsWith('test/rack/')).toSorted((a, b) => turnOf(a) - turnOf(b));
@@ -57,6 +62,8 @@ const tally: Tally = { passed: 0, failed: 0, skipped: [], broken: [], seconds: n
 await all(tally);
 if (!wantsRack && onRack.length > 0)
   tally.skipped.push(`the rack's tests (${isRoot ? '--no-rack' : 'they need root'})`);
+if (prefixes.length === 0)
+  tally.skipped.push(...BY_NAME.map((file) => `${file}: a long proof; its first lines say how to run it`));
 const slowest = [...tally.seconds].toSorted(([, a], [, b]) => b - a).slice(0, 20);
 list(
   'slowest',
