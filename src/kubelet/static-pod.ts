@@ -3,7 +3,7 @@ import { applyDefaults } from '../api/defaults/apply-defaults.ts';
 import type { FieldError } from '../api/field-error.ts';
 import type { Pod } from '../api/objects.ts';
 import { BuiltInSchema } from '../api/schema/built-in-schema.ts';
-import { validatePodCreate } from '../api/validation/pod.ts';
+import { validatePod, validatePodCreate } from '../api/validation/pod.ts';
 import { parseYaml } from '../api/yaml.ts';
 import { staticPodAnnotations } from './pod-identity.ts';
 
@@ -38,7 +38,7 @@ export function staticPod(text: string, path: string, nodeName: string): Pod {
     status: { phase: 'Pending' },
   };
   applyDefaults('Pod', pod);
-  const errors = validatePodCreate(pod);
+  const errors = [...validatePod(pod), ...validatePodCreate(pod)];
   if (errors.length > 0) throw new Error(`"${path}" holds a Pod that is not valid: ${errors.map(describe).join(', ')}`);
   return pod;
 }
