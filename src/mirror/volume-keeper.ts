@@ -198,7 +198,9 @@ export class VolumeKeeper {
   }
 
   async #openForPod(): Promise<Writer> {
-    const look = await this.#mustLook();
+    let look = await this.#mustLook();
+    // A close of a moment ago must be in the record first, or it passes for unclean and costs the other copy its freshness.
+    if (await this.#copy.release(look.seen)) look = await this.#mustLook();
     const writer = await this.#copy.open(look, this.ring, this.#tell);
     if (look.seen.record.content === 'blank') await this.#repairs.fill(writer, look.seen.record, this.ring);
     return writer;
