@@ -28,7 +28,7 @@ export interface Schema<T = unknown> {
 export interface Reading {
   /** Each mistake with its place: `boards.c1.role: must be control or worker: got "king"`. */
   readonly wrong: string[];
-  /** Whether texts must also pass `accepts`. */
+  /** Whether texts must also pass `accepts`, and maps may have no unknown keys. */
   readonly isStrict: boolean;
 }
 
@@ -109,7 +109,13 @@ function convertMap(value: Readonly<Record<string, unknown>>, schema: Schema, pa
     return path === '' ? name : `${path}.${name}`;
   };
   for (const key of required) if (!Object.hasOwn(value, key)) reading.wrong.push(`${place(key)}: is missing`);
-  const entries = Object.entries(value).map(([key, one]): [string, unknown] => {
+  // Earlier releases passed over a taint's unknown keys and its empty value.
+  const isPassedOver = ([key, one]: [string, unknown]): boolean =>
+    !reading.isStrict &&
+    additionalProperties === false &&
+    (!Object.hasOwn(properties, key) || (one === null && !required.includes(key)));
+  const read = Object.entries(value).filter((entry) => !isPassedOver(entry));
+  const entries = read.map(([key, one]): [string, unknown] => {
     const known = Object.hasOwn(properties, key) ? properties[key] : undefined;
     if (known !== undefined) return [key, readValue(one, known, place(key), reading)];
     if (additionalProperties !== false) {

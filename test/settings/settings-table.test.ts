@@ -86,6 +86,15 @@ void t.test('bramble.yaml and the inventories of the releases say the same', asy
   ]);
 });
 
+void t.test('a taint with an empty value or a key too many is read as the releases read it', (t) => {
+  const taint = { key: 'dedicated', effect: 'NoSchedule' };
+  const written = [{ ...taint, operator: 'Exists', value: null }];
+  t.strictSame(readVariables({ bramble_taints: written }), { settings: { taints: [taint] }, wrong: [] });
+  t.strictSame(checkBoardConfig({ role: 'worker', taints: written }, 'w1').config?.taints, [taint]);
+  t.equal(readVariables({ bramble_taints: [{ ...taint, key: null }] }).wrong.length, 1, 'it still needs its key');
+  t.end();
+});
+
 void t.test('a part reads from the ConfigMap what was written, or the default', (t) => {
   const dnsRecords = { 'nas.home': ['192.168.1.5', '192.168.1.6'] };
   const data = clusterData({ dnsRecords, loadBalancer: '10.0.0.1', acmeEmail: '' });
