@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { get } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
+import { get as httpsGet } from 'node:https';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
 import type { KubeObject, TokenRequest } from '../../src/api/objects.ts';
@@ -184,6 +185,18 @@ void t.test('the console has a right of its own, names its user, and ends with t
   await closed;
   await until(() => shelf.kubelet('w1').consoles.length === 2);
   t.same(shelf.kubelet('w1').consoles, ['bo opened', 'bo closed']);
+});
+
+void t.test('the right to get nodes/proxy opens no stream to a kubelet', async (t) => {
+  await userWith('monitor', ['get'], ['nodes/proxy']);
+  const { certPem: cert, keyPem: key } = await shelf.api.issueClient('monitor');
+  const options = { cert, key, ca: shelf.api.ca };
+  const proxy = `${shelf.api.url}/api/v1/nodes/w1/proxy`;
+  const answerTo = async (path: string, headers = {}): Promise<IncomingMessage> =>
+    new Promise((resolve, reject) => httpsGet(proxy + path, { ...options, headers }, resolve).on('error', reject));
+  await until(async () => (await answerTo('/metrics')).resume().statusCode === 200);
+  const answer = await answerTo('/exec/home/web/main?command=id', { connection: 'Upgrade', upgrade: 'websocket' });
+  t.match(await text(answer), /cannot create resource .+nodes\/proxy/);
 });
 
 void t.test('bramble board console passes keys and the exit code', async (t) => {

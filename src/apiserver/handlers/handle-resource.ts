@@ -87,7 +87,9 @@ export async function handleResource(endpoint: Endpoint): Promise<void> {
 export async function handleConnect(endpoint: Endpoint, transport: ConnectTransport): Promise<void> {
   const { api, exchange, info, kind, view } = endpoint;
   const { namespace, name } = info;
-  if (ACTS.has(info.subresource) && info.verb !== 'create') await endpoint.authorize('create');
+  // A kubelet's streams are exec, attach and portforward, and it sees our rights, not the caller's.
+  const isKubeletStream = view.resource === 'nodes' && transport.type === 'upgrade';
+  if ((ACTS.has(info.subresource) || isKubeletStream) && info.verb !== 'create') await endpoint.authorize('create');
   if (info.subresource !== 'proxy')
     await readObject(api.registry, view, { namespace, name }, undefined, exchange.signal);
   const handler = api.connectHandlers.get(`${view.resource}/${info.subresource}`);

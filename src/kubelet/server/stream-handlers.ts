@@ -53,7 +53,9 @@ export const portForward: UpgradeHandler = async (call, upgrade) => {
 
 /** `/run/{namespace}/{pod}/{container}?cmd=...`: all output at once, when the command has ended. */
 export const run: Handler = async (call, response) => {
-  const { query, view, signal } = call;
+  const { request, query, view, signal } = call;
+  // The API server passes a GET on, with its own rights, for whoever may get `nodes/proxy`.
+  if (request.method !== 'POST') throw new StatusError('MethodNotAllowed', 'a command is run by POST');
   const command = (query.get('cmd') ?? '').split(' ').filter((word) => word !== '');
   if (command.length === 0) throw badRequest('cmd is missing');
   const { exitCode, stdout, stderr } = await view.runtime.execSync(await runningContainer(call), command, 0, signal);
