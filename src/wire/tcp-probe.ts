@@ -1,4 +1,4 @@
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 
 /**
  * `answers`: something listens. `refuses`: the host lives but nothing listens. `silent`: no host answers. `unasked`: nothing
@@ -12,7 +12,13 @@ const SILENCE = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'EHOSTDOWN']);
 /** Knocks once. Never throws. */
 export async function probeTcp(address: string, port: number, timeoutMs: number): Promise<ProbeResult> {
   const { promise, resolve } = Promise.withResolvers<ProbeResult>();
-  const socket = connect({ host: address, port });
+  let socket: Socket;
+  try {
+    socket = connect({ host: address, port });
+  } catch {
+    // Each board writes its Node's address and port itself, and may write anything.
+    return 'unasked';
+  }
   // Look at the sockets once more: a process that was held up sees its timers first, and only then answers that have
   // long been there.
   const timer = setTimeout(() => setImmediate(() => resolve('silent')), timeoutMs);
