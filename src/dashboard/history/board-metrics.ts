@@ -4,12 +4,12 @@ import { SHARES } from '../messages.ts';
 
 export type BoardMetrics = Readonly<Record<string, number>>;
 
-/** The parts of a kubelet's `/stats/summary` that are read here. */
+/** The parts of a kubelet's `/stats/summary` that are read here. A worker may send values of any type. */
 interface Summary {
   readonly node?: {
-    readonly cpu?: { readonly time?: string; readonly usageCoreNanoSeconds?: number };
-    readonly memory?: { readonly workingSetBytes?: number; readonly availableBytes?: number };
-    readonly fs?: { readonly usedBytes?: number; readonly availableBytes?: number };
+    readonly cpu?: { readonly time?: unknown; readonly usageCoreNanoSeconds?: unknown };
+    readonly memory?: { readonly workingSetBytes?: unknown; readonly availableBytes?: unknown };
+    readonly fs?: { readonly usedBytes?: unknown; readonly availableBytes?: unknown };
   };
 }
 
@@ -50,14 +50,19 @@ export class BoardMetricsReader {
   }
 
   /** NaN at the first read, and at the first after the board's restart. */
-  #coresInUse(board: string, time = '', nanoseconds = NaN): number {
-    const [before, atMs] = [this.#cpu.get(board), Date.parse(time)];
+  #coresInUse(board: string, time: unknown, used: unknown): number {
+    const [before, nanoseconds] = [this.#cpu.get(board), numberOf(used)];
+    const atMs = typeof time === 'string' ? Date.parse(time) : NaN;
     this.#cpu.set(board, { atMs, nanoseconds });
     if (before === undefined || nanoseconds < before.nanoseconds || atMs <= before.atMs) return NaN;
     return (nanoseconds - before.nanoseconds) / 1e6 / (atMs - before.atMs);
   }
 }
 
-function shareOf(used = NaN, available = NaN): number {
-  return used / (used + available);
+function shareOf(used: unknown, available: unknown): number {
+  return numberOf(used) / (numberOf(used) + numberOf(available));
+}
+
+function numberOf(value: unknown): number {
+  return typeof value === 'number' ? value : NaN;
 }
