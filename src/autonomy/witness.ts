@@ -15,7 +15,7 @@ export interface WitnessOptions {
 }
 
 const LOOK_MS = 1_000;
-/** Pods that are remembered as given up, and as vouched for. */
+/** Pods that are remembered as given up; and for each board, as vouched for. */
 const PODS_MAX = 2_000;
 /** Longer than any board's promise. */
 const VOUCH_KEPT_MS = 3_600_000;
@@ -50,9 +50,12 @@ export class Witness {
     const node = nodes().find(({ metadata }) => metadata?.name === board);
     const refused = this.#refused;
     if (refused === undefined || node === undefined || (isStart && !isConditionTrue(node, 'Ready'))) return [];
+    let room = PODS_MAX - [...this.#vouchedMs.keys()].filter((key) => key.startsWith(`${board}/`)).length;
     return uids.filter((uid) => {
       const key = `${board}/${uid}`;
-      if (refused.has(key) || (this.#vouchedMs.size >= PODS_MAX && !this.#vouchedMs.has(key))) return false;
+      const isNew = !this.#vouchedMs.has(key);
+      if (refused.has(key) || (isNew && room <= 0)) return false;
+      if (isNew) room -= 1;
       this.#vouchedMs.set(key, clock.monotonicMs());
       return true;
     });
