@@ -18,6 +18,8 @@ void t.test('a node may change the record of a volume of which it has a copy, an
     [to(mirrorRecord({ w1: 'fresh' })), 'w1', 'can only remove its own copy, and add none'],
     [to(mirrorRecord({ w1: 'fresh', w2: 'fresh', w3: 'partial' })), 'w1', 'can only remove its own copy, and add none'],
     [to({ ...RECORD, copies: moved }), 'w1', 'can only remove its own copy, and add none'],
+    [to({ ...RECORD, bytes: 2 ** 30 + 2 ** 20 }), 'w1', undefined],
+    [to({ ...RECORD, bytes: 2 ** 31 }), 'w1', 'cannot make the copies larger than the volume'],
     [to({ ...RECORD, epoch: 0 }), 'w1', 'cannot lower the epoch'],
     [
       { ...OLD, spec: { ...OLD.spec, capacity: { storage: '9Gi' } } },
