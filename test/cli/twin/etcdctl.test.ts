@@ -142,8 +142,8 @@ void t.test(
     const { stdout } = await execAny([etcdutl, 'snapshot', 'status', file]);
     t.match(
       stdout,
-      /^\w+, 403, 408, /,
-      'revision; 402 writes, a lease, a user, two marks each of compaction and rights',
+      /^\w+, 403, 409, /,
+      'revision; 402 writes, a lease, a user, two marks each of compaction and rights, the storage version',
     );
     const [theirs, peer] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
     const restore = ['snapshot', 'restore', file, `--data-dir=${cluster.file('etcd')}`, '--name=one'];
