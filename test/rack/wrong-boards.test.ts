@@ -84,7 +84,7 @@ void t.test("a worker's token on a board that would be a control board", LONG, a
 
 void t.test('an address that the board does not have', LONG, async (t) => {
   const said = await tryToJoin('w1', {
-    config: (config) => `${config}\naddresses: { node: 192.0.2.7 }\n`.replace(/^addresses:\n( {2}.*\n)+/m, ''),
+    config: (config) => config.replace(/^addresses:.*$/m, 'addresses: { node: 192.0.2.7 }'),
     until: /addresses\.node is 192\.0\.2\.7, which no interface of this board has/,
   });
   t.match(said, /addresses\.node is 192\.0\.2\.7, which no interface of this board has/);
