@@ -98,7 +98,8 @@ export function playbookArguments(paths: RackPaths, base: string, playbook: read
   ].flat();
 }
 
-async function writeInventory(paths: RackPaths, layout: Layout): Promise<void> {
+/** Writes the inventory and known hosts that `playbookArguments` names. */
+export async function writeInventory(paths: RackPaths, layout: Layout): Promise<void> {
   const keys = new Map<string, string>();
   for (const { name } of layout.boards) {
     keys.set(name, await readFile(join(boardPaths(paths, name).dir, 'ssh_host_ed25519_key.pub'), 'utf8'));
