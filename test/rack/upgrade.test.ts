@@ -8,7 +8,7 @@ import { askService, RequestStream } from './request-stream.ts';
 
 /**
  * `bramble upgrade` and `bramble apply` as an owner types them, with real releases. It takes a quarter of an hour, and so is no
- * part of `npm test`; TAP_GREP picks one case.
+ * part of `npm test`.
  *
  *   npm run release -- x64 && node test/rack/upgrade.test.ts [RELEASE]
  */
