@@ -1,4 +1,4 @@
-/** Of a longer list only the beginning is compared: the time grows with the square of the count. */
+/** Only the beginning of a longer list is compared: the time grows with the square of the count. */
 const COMPARED_MAX = 200;
 
 const WARNINGS_MAX = 100;

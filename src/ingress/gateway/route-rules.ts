@@ -139,7 +139,7 @@ function grpcMatch({ method: named, headers }: RuleMatch): Pick<ReadMatch, 'matc
   };
 }
 
-/** Of several entries with one name, the first counts. */
+/** The first of several entries with one name counts. */
 function valuesOf(all: readonly NamedValue[] = [], ignoresCase: boolean): ValueMatch[] {
   const byName = Map.groupBy(all, ({ name }) => (ignoresCase ? name.toLowerCase() : name)).values();
   return Array.from(byName, (same) => same.slice(0, 1))
