@@ -4,6 +4,7 @@ import t, { type Test } from 'tap';
 import type { ApiClient } from '../../../src/client/api-client.ts';
 import { nodes } from '../../../src/client/resources.ts';
 import { execAny, type ExecResult } from '../../../src/host/exec.ts';
+import { Turns } from '../../../src/process/turns.ts';
 import { startRealCluster, until } from '../../controller/real-cluster.ts';
 import { debianBin, fetchDebianPrograms } from '../../debian-programs.ts';
 import { KUBECTL_COMMANDS, type KubectlCommand } from './kubectl-commands.ts';
@@ -17,6 +18,8 @@ const COMMAND_TIMEOUT_MS = 90_000;
 const LONG = { timeout: 240_000 };
 t.setTimeout(LONG.timeout);
 t.jobs = 2;
+/** `kubectl taint` writes a Node's whole list back, so that two at once would undo each other. */
+const taints = new Turns();
 
 interface Kubectl {
   readonly name: string;
@@ -86,7 +89,8 @@ async function oneDay(t: Test, { path, minor }: Kubectl, kubeconfig: string): Pr
   await until(isServiceAccountThere);
   const known = KUBECTL_COMMANDS.filter(({ since = 0, upTo = 99 }) => since <= minor && minor <= upTo);
   for (const command of known) {
-    const result = await runCommand(command, base, namespace);
+    const run = async (): Promise<ExecResult> => runCommand(command, base, namespace);
+    const result = await (command.args[0] === 'taint' ? taints.run('w1', run) : run());
     const title = command.args.join(' ').replaceAll('$ns', namespace);
     if (isAsExpected(command, result, namespace)) t.pass(title);
     else t.fail(title, { result, expected: String(command.fails ?? command.says ?? command.whispers) });
