@@ -1,3 +1,4 @@
+import { appendFileSync } from 'node:fs';
 import { appendFile, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -107,8 +108,9 @@ void t.test('readLog()', async (t) => {
     await rename(path, join(folder, '0.log.20261120-100000'));
     await writeFile(path, line('fifth'));
     await until('fifth\n');
+    // In one turn: a container writes nothing after its end.
+    appendFileSync(path, line('last'));
     runs = false;
-    await appendFile(path, line('last'));
     await following;
     t.equal(gotten.join(''), 'first\nsecond\nthird\nfourth\nfifth\nlast\n');
   });
