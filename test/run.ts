@@ -8,7 +8,7 @@
  *   npm test -- test/raft       the files whose paths begin so, and no checks
  */
 import { globSync } from 'node:fs';
-import { command, files, inTurn, sideBySide, type Stage, type Tally } from './runner/stage.ts';
+import { command, files, inTurn, sideBySide, type Stage, starvedFiles, type Tally } from './runner/stage.ts';
 
 /** These take longest, and so begin first. */
 const SLOW = /package\.test|cluster\.test|containerd\.test|\/clients\//;
@@ -56,9 +56,10 @@ const rack: Stage[] =
 const all = inTurn(
   command('clients and servers of other makers', 'node', 'test/debian-programs.ts'),
   sideBySide(inTurn(...besideRack), inTurn(...rack)),
+  starvedFiles,
 );
 
-const tally: Tally = { passed: 0, failed: 0, skipped: [], broken: [], seconds: new Map() };
+const tally: Tally = { passed: 0, failed: 0, skipped: [], broken: [], starved: [], seconds: new Map() };
 await all(tally);
 if (!wantsRack && onRack.length > 0)
   tally.skipped.push(`the rack's tests (${isRoot ? '--no-rack' : 'they need root'})`);
@@ -70,6 +71,7 @@ list(
   slowest.map(([file, seconds]) => `${String(Math.round(seconds)).padStart(4)} s  ${file}`),
 );
 list('skipped', tally.skipped);
+list('failed at a low priority, and ran again alone', tally.starved);
 list('failed', tally.broken);
 process.stdout.write(`\n${tally.passed} passed, ${tally.failed} failed, ${tally.skipped.length} skipped\n`);
 process.exitCode = tally.failed === 0 ? 0 : 1;

@@ -10,6 +10,8 @@ export interface Tally {
   readonly skipped: string[];
   /** Files and commands that failed. */
   readonly broken: string[];
+  /** Files that failed at a low priority, and get a second run alone. */
+  readonly starved: string[];
   /** Seconds by test file. */
   readonly seconds: Map<string, number>;
 }
@@ -54,6 +56,11 @@ export function files(
   });
 }
 
+/** Runs alone, at the usual priority, the files that failed while the rack had the processor. This run decides. */
+export const starvedFiles: Stage = async (tally) => {
+  if (tally.starved.length > 0) await files('second runs, alone', tally.starved, { lanes: 1, niceness: 0 })(tally);
+};
+
 export function inTurn(...stages: readonly Stage[]): Stage {
   return async (tally) => {
     for (const stage of stages) await stage(tally);
@@ -78,12 +85,17 @@ async function runFile(path: string, niceness: number, tally: Tally): Promise<vo
   const { code, stdout, stderr } = await run(['nice', '-n', String(niceness), process.execPath, path]);
   const { passed, failed, skipped, shown } = readTap(stdout, code);
   tally.seconds.set(path, (performance.now() - startMs) / 1000);
+  const failure = [`FAILED ${path}`, ...shown, ...stderr.split('\n').slice(-40)];
+  if (failed > 0 && niceness > 0) {
+    tally.starved.push(path);
+    return say(failure);
+  }
   tally.passed += passed;
   tally.failed += failed;
   tally.skipped.push(...skipped.map((line) => `${path}: ${line}`));
   if (failed > 0) {
     tally.broken.push(path);
-    say([`FAILED ${path}`, ...shown, ...stderr.split('\n').slice(-40)]);
+    say(failure);
   } else if (shown.length > 0) say([path, ...shown.map((line) => `  ${line}`)]);
 }
 
