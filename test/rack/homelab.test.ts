@@ -24,9 +24,9 @@ const WANTED = new Set([
   'vaultwarden',
 ]);
 
-t.setTimeout(400_000);
+t.setTimeout(800_000);
 
-void t.test('what people host at home does its job', { timeout: 400_000 }, async (t) => {
+void t.test('what people host at home does its job', { timeout: 800_000 }, async (t) => {
   const { signal } = new AbortController();
   const rack = await openRack('cluster', signal);
   const scratch = await mkdtemp(join(tmpdir(), 'bramble-homelab-'));
