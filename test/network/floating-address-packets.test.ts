@@ -87,6 +87,8 @@ void t.test(
     await until((answer) => answer.startsWith('c1'));
     t.equal(await ask(client, 700), 'c1 192.168.7.1');
     const oldMac = /lladdr (\S+)/.exec(client.run(`ip neigh show ${ADDRESS}`))?.[1];
+    // A holder that has not renewed yet gets a grace period from the others.
+    await new Promise((resolve) => setTimeout(resolve, 2500));
     board('c2', c2);
     await new Promise((resolve) => setTimeout(resolve, 1500));
 
