@@ -16,10 +16,15 @@ export function openStore(files: BoardFiles, endpoints: readonly string[] = [LOC
   return new EtcdClient({ endpoints, tls: () => storeClientTls(files) });
 }
 
+const CATCH_UP_MS = 15_000;
+
 /** Writes what this board's member holds to a file, which it begins anew. */
 export async function saveSnapshot(files: BoardFiles, path: string, signal: AbortSignal): Promise<void> {
   const store = openStore(files);
   try {
+    // A linearizable read returns when this member has caught up. Without a majority, its own state is the best there is.
+    const patience = AbortSignal.any([signal, AbortSignal.timeout(CATCH_UP_MS)]);
+    await store.range({ key: Buffer.from('/'), limit: 1 }, { signal: patience }).catch(() => undefined);
     await pipeline(store.snapshot(LOCAL_STORE, { signal }), createWriteStream(path, { mode: 0o600, flush: true }));
   } finally {
     store.close();
