@@ -38,7 +38,16 @@ void t.test('one command brings a cluster back to its backup', LIMIT, async (t) 
     { timeoutMs: 60_000, signal },
   );
   // A controller that waits for revisions from before the restore would never act on it.
-  await rack.kubectl(['create', 'deployment', 'after', '--image=docker.io/library/busybox:1', '--replicas=1', '--', 'sleep', '999']);
+  await rack.kubectl([
+    'create',
+    'deployment',
+    'after',
+    '--image=docker.io/library/busybox:1',
+    '--replicas=1',
+    '--',
+    'sleep',
+    '999',
+  ]);
   await until(
     'a Deployment gets its pod',
     async () => (await rack.kubectl(['get', 'pods', '-l', 'app=after', '-o', 'name'])) || undefined,

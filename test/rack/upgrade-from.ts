@@ -57,9 +57,15 @@ await writeState(paths, { ...state, isReady: true });
 const rack = await openRack('cluster', signal);
 // Release 0.2.0 stores `false` and `0`, which later ones drop.
 const container = { name: 'a', image: 'docker.io/library/busybox:1', command: ['sleep', '9999'], stdin: false };
-const template = { metadata: { labels: { app: 'zeros' } }, spec: { hostNetwork: false, terminationGracePeriodSeconds: 1, containers: [container] } };
+const template = {
+  metadata: { labels: { app: 'zeros' } },
+  spec: { hostNetwork: false, terminationGracePeriodSeconds: 1, containers: [container] },
+};
 const spec = { minReadySeconds: 0, selector: { matchLabels: template.metadata.labels }, template };
-await rack.kubectl(['create', '-f', '-'], JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'zeros' }, spec }));
+await rack.kubectl(
+  ['create', '-f', '-'],
+  JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'zeros' }, spec }),
+);
 await rack.kubectl(['create', 'secret', 'generic', 'kept', '--from-literal=a=b']);
 const stage = await openStage(rack, true, signal);
 await rack.kubectl(['rollout', 'status', 'deployment/zeros', '--timeout=50s']);
