@@ -1,9 +1,10 @@
-import { addressCount, formatIpv4, parseIpv4, parseIpv4Cidr } from './ipv4.ts';
+import { addressCount, formatAddress, type IpFamily, parseAddress, parseNetwork } from './address.ts';
 
 /** Addresses from the first to the last, as numbers. */
 interface AddressRange {
-  readonly first: number;
-  readonly last: number;
+  readonly family: IpFamily;
+  readonly first: bigint;
+  readonly last: bigint;
 }
 
 /** Addresses that Services may have. */
@@ -14,7 +15,7 @@ export interface AddressPool {
 }
 
 /** As many as a home's network holds: more are not looked at for a free one. */
-const ADDRESSES_MAX = 65_536;
+const ADDRESSES_MAX = 65_536n;
 
 /** Reads `192.168.1.200-192.168.1.219, 192.168.1.240/29, 192.168.1.250`. */
 export function parsePool(text: string): AddressPool {
@@ -35,18 +36,21 @@ export function parsePool(text: string): AddressPool {
 }
 
 function parseRange(text: string): AddressRange | undefined {
-  const cidr = parseIpv4Cidr(text);
-  if (cidr !== undefined) return { first: cidr.base, last: cidr.base + addressCount(cidr) - 1 };
+  const cidr = parseNetwork(text, 'IPv4');
+  if (cidr !== undefined) return { family: cidr.family, first: cidr.value, last: cidr.value + addressCount(cidr) - 1n };
   const [from = '', to = from, ...rest] = text.split('-');
-  const [first, last] = [parseIpv4(from), parseIpv4(to)];
-  if (first === undefined || last === undefined || last < first || rest.length > 0) return undefined;
-  return { first, last };
+  const [first, last] = [parseAddress(from), parseAddress(to)];
+  if (first?.family !== 'IPv4' || last?.family !== first.family || last.value < first.value || rest.length > 0)
+    return undefined;
+  return { family: first.family, first: first.value, last: last.value };
 }
 
 /** Whether the pool has the address. */
-export function poolHolds({ ranges }: AddressPool, address: string): boolean {
-  const number = parseIpv4(address);
-  return number !== undefined && ranges.some(({ first, last }) => first <= number && number <= last);
+export function poolHolds({ ranges }: AddressPool, text: string): boolean {
+  const address = parseAddress(text);
+  return ranges.some(
+    ({ family, first, last }) => address?.family === family && first <= address.value && address.value <= last,
+  );
 }
 
 /**
@@ -54,19 +58,16 @@ export function poolHolds({ ranges }: AddressPool, address: string): boolean {
  * that end in 0 or 255 are left out: they may be the network's own, and some devices believe it of all.
  */
 export function* poolAddresses({ ranges }: AddressPool, start: bigint): Generator<string> {
-  const count = ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-  if (count === 0) return;
-  const offset = Number(start % BigInt(count));
-  for (let i = 0; i < Math.min(count, ADDRESSES_MAX); i += 1) {
-    let index = (offset + i) % count;
-    for (const { first, last } of ranges) {
-      const size = last - first + 1;
-      if (index < size) {
-        const address = first + index;
-        if (address % 256 !== 0 && address % 256 !== 255) yield formatIpv4(address);
+  const count = ranges.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+  for (let i = 0n; i < count && i < ADDRESSES_MAX; i += 1n) {
+    let index = (start + i) % count;
+    for (const { family, first, last } of ranges) {
+      const value = first + index;
+      if (value <= last) {
+        if (value % 256n !== 0n && value % 256n !== 255n) yield formatAddress({ family, value });
         break;
       }
-      index -= size;
+      index -= last - first + 1n;
     }
   }
 }

@@ -1,4 +1,4 @@
-import { holdsIpv4, parseIpv4Cidr } from './ipv4.ts';
+import { holds } from './address.ts';
 import type { Node, Service } from './objects.ts';
 import { ownOfHosts } from './validation/ip.ts';
 
@@ -23,10 +23,8 @@ export function externalIpRefusal(
   if (namespace === 'kube-system') return undefined;
   const node = nodes.find(({ status }) => status?.addresses?.some((one) => one.address === address));
   if (node !== undefined) return `it is the address of board ${node.metadata?.name}`;
-  const all = [...ranges, ...nodes.flatMap(({ spec }) => spec?.podCIDRs ?? [])].flatMap(
-    (range) => parseIpv4Cidr(range) ?? [],
-  );
-  if (all.some((range) => holdsIpv4(range, address)) || ownOfHosts(address) !== undefined)
+  const all = [...ranges, ...nodes.flatMap(({ spec }) => spec?.podCIDRs ?? [])];
+  if (all.some((range) => holds(range, address)) || ownOfHosts(address) !== undefined)
     return 'it is an address of pods, of Services or of the API';
   const other = services.find(({ metadata, spec, status }) => {
     if (spec?.clusterIP === address) return true;

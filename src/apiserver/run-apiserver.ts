@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { addressAt } from '../api/ipv4.ts';
+import { addressAt } from '../api/address.ts';
 import { systemClock } from '../process/clock.ts';
 import { createLog, type Log } from '../process/log.ts';
 import { pause } from '../process/pause.ts';

@@ -1,4 +1,4 @@
-import { holdsIpv4, isIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
+import { holds, isIpv4 } from '../api/address.ts';
 import type { Endpoint, EndpointSlice, Node, Pod } from '../api/objects.ts';
 import { isPodActive, isPodReady } from '../api/pod-facts.ts';
 
@@ -31,12 +31,10 @@ export function makeReport(pods: readonly Pod[], hasApi: boolean): PodReport {
 /** The report in a board's answer. A board is believed only about its own addresses: any other counts as none. */
 export function readReport(answer: unknown, { spec, status }: Node): PodReport {
   const { hasApi, pods } = (answer ?? {}) as Partial<Record<keyof PodReport, unknown>>;
-  const range = parseIpv4Cidr(spec?.podCIDR ?? '');
   const isOwn = (address: unknown): address is string =>
     typeof address === 'string' &&
     isIpv4(address) &&
-    ((range !== undefined && holdsIpv4(range, address)) ||
-      (status?.addresses ?? []).some((one) => one.address === address));
+    (holds(spec?.podCIDR ?? '', address) || (status?.addresses ?? []).some((one) => one.address === address));
   const states = Object.entries(pods ?? {}).map(([uid, state]): [string, PodState] => {
     const { address, isReady } = (state ?? {}) as Partial<Record<keyof PodState, unknown>>;
     return [uid, isOwn(address) ? { address, isReady: isReady === true } : { address: '', isReady: false }];

@@ -1,4 +1,4 @@
-import { addressAt } from '../api/ipv4.ts';
+import { addressAt } from '../api/address.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import {
   belongsTogether,

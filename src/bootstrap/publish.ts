@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { addressAt } from '../api/ipv4.ts';
+import { addressAt } from '../api/address.ts';
 import { INGRESS_CONTROLLER } from '../api/load-balancer.ts';
 import type { ConfigMap, IngressClass, KubeObject, Secret, Service } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';

@@ -1,6 +1,6 @@
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isIpv4 } from '../api/ipv4.ts';
+import { isIpv4 } from '../api/address.ts';
 import { CNI_NETWORK } from './cni-config.ts';
 
 const FOLDER = `/var/lib/cni/networks/${CNI_NETWORK}`;

@@ -1,4 +1,4 @@
-import { formatIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
+import { addressAt } from '../api/address.ts';
 import type { Node } from '../api/objects.ts';
 import type { Route } from '../host/net-links.ts';
 import type { TunnelEnd, TunnelPeer, Vxlan } from '../host/net-vxlan.ts';
@@ -56,7 +56,7 @@ export async function syncOverlay(
 
 /** The network's own address, which no pod gets; and a MAC made of it, another than the bridge's. */
 function tunnelAddress(podCidr: string): { address: string; mac: string } {
-  const address = formatIpv4(parseIpv4Cidr(podCidr)?.base ?? 0);
+  const address = addressAt(podCidr, 0);
   const bytes = address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'));
   return { address, mac: ['0a', '59', ...bytes].join(':') };
 }

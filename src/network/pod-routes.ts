@@ -1,4 +1,4 @@
-import { holdsIpv4, isIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
+import { holds, isIpv4, parseNetwork } from '../api/address.ts';
 import type { Node } from '../api/objects.ts';
 import type { Link, Route } from '../host/net-links.ts';
 
@@ -13,16 +13,13 @@ export interface RoutePlan {
 export function planRoutes(nodes: readonly Node[], nodeName: string, uplink: Link): RoutePlan {
   const wanted: Route[] = [];
   const unreachable: string[] = [];
-  const networks = uplink.addresses.flatMap(
-    ({ address, prefixLength }) => parseIpv4Cidr(`${address}/${prefixLength}`) ?? [],
-  );
+  const networks = uplink.addresses.map(({ address, prefixLength }) => `${address}/${prefixLength}`);
   for (const node of nodes) {
     const name = node.metadata?.name ?? '';
     const destination = podCidrOf(node);
     const gateway = internalAddress(node);
     if (name === nodeName || destination === undefined || gateway === undefined) continue;
-    if (networks.some((network) => holdsIpv4(network, gateway)))
-      wanted.push({ destination, gateway, device: uplink.name });
+    if (networks.some((network) => holds(network, gateway))) wanted.push({ destination, gateway, device: uplink.name });
     else unreachable.push(name);
   }
   return { wanted, unreachable };
@@ -44,7 +41,7 @@ export function diffRoutes(wanted: readonly Route[], present: readonly Route[]):
 /** The node's IPv4 pod prefix, once node IPAM gave it one. */
 export function podCidrOf({ spec }: Node): string | undefined {
   const all = spec?.podCIDRs ?? (spec?.podCIDR === undefined ? [] : [spec.podCIDR]);
-  return all.find((cidr) => parseIpv4Cidr(cidr) !== undefined);
+  return all.find((cidr) => parseNetwork(cidr, 'IPv4') !== undefined);
 }
 
 /** The node's IPv4 InternalIP. */

@@ -1,5 +1,5 @@
+import { isIp } from '../api/address.ts';
 import type { DiscoveryEndpointPort, Endpoint, EndpointSlice, Service, ServicePort } from '../api/objects.ts';
-import { isIp } from '../api/validation/ip.ts';
 import type { Family } from '../nft/expression.ts';
 
 /** Where one endpoint of a service port is reached. */

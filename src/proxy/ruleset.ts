@@ -1,6 +1,6 @@
+import { isCidr, isIp } from '../api/address.ts';
 import type { EndpointSlice, Service, ServicePort } from '../api/objects.ts';
 import { textHash } from '../api/text-hash.ts';
-import { isCidr, isIp } from '../api/validation/ip.ts';
 import {
   addressOrPrefix,
   randomBelow,

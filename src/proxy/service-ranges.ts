@@ -1,5 +1,5 @@
+import { isCidr, isStrictSubnet } from '../api/address.ts';
 import type { ServiceCIDR } from '../api/objects.ts';
-import { isCidr, isStrictSubnet } from '../api/validation/ip.ts';
 import type { Family } from '../nft/expression.ts';
 import type { Fragment } from '../nft/table.ts';
 import { SET } from './base-table.ts';

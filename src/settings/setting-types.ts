@@ -1,5 +1,5 @@
 import { parsePool } from '../api/address-pool.ts';
-import { isIpv4 } from '../api/ipv4.ts';
+import { isIpv4 } from '../api/address.ts';
 import type { Taint } from '../api/objects.ts';
 import { labelValue, qualifiedName } from '../api/validation/names.ts';
 import type { Schema } from './schema.ts';

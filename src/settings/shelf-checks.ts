@@ -1,5 +1,5 @@
-import { parsePool } from '../api/address-pool.ts';
-import { addressCount, formatIpv4, holdsIpv4, parseIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
+import { parsePool, poolHolds } from '../api/address-pool.ts';
+import { addressAt, addressCount, formatAddress, holds, parseNetwork } from '../api/address.ts';
 import { isMap } from './schema.ts';
 import { variableOf } from './setting.ts';
 import { SETTINGS, type Settings, settingRows } from './settings-table.ts';
@@ -59,25 +59,23 @@ function checkAddresses(shelf: ShelfFile): readonly string[] {
     ['api', api] as const,
     ['router', router] as const,
   ].flatMap(([place, address]) => (address === undefined ? [] : [{ place, address }]));
-  const edges = pool.ranges.flatMap(({ first, last }) =>
-    [...new Set([first, last])].map((number) => ({ place: 'loadBalancer', address: formatIpv4(number) })),
+  const edges = pool.ranges.flatMap(({ family, first, last }) =>
+    [...new Set([first, last])].map((value) => ({ place: 'loadBalancer', address: formatAddress({ family, value }) })),
   );
   const errors: string[] = [];
   for (const [at, { place, address }] of uses.entries()) {
     const other = uses.slice(0, at).find((one) => one.address === address);
     if (other !== undefined) errors.push(`${place}: ${address} is the address of ${other.place}, too`);
-    const number = parseIpv4(address) ?? 0;
-    if (pool.ranges.some(({ first, last }) => first <= number && number <= last))
-      errors.push(`${place}: ${address} is one of loadBalancer, too`);
+    if (poolHolds(pool, address)) errors.push(`${place}: ${address} is one of loadBalancer, too`);
     if (network !== undefined && isEdge(address, network))
       errors.push(`${place}: ${address} is the first or last of ${network}, which no machine can have`);
   }
   for (const { place, address } of [...uses, ...edges]) {
     for (const [setting, cidr] of Object.entries(rangesOf(shelf)))
-      if (isIn(address, cidr)) errors.push(`${place}: ${address} lies in ${cidr}: set another ${setting}`);
-    if (network !== undefined && !isIn(address, network))
+      if (holds(cidr, address)) errors.push(`${place}: ${address} lies in ${cidr}: set another ${setting}`);
+    if (network !== undefined && !holds(network, address))
       errors.push(`${place}: ${address} is outside your network ${network}`);
-    if (['0.0.0.0/8', '224.0.0.0/3'].some((cidr) => isIn(address, cidr)))
+    if (['0.0.0.0/8', '224.0.0.0/3'].some((cidr) => holds(cidr, address)))
       errors.push(`${place}: ${address} is no address that a machine can have`);
   }
   return errors;
@@ -86,26 +84,20 @@ function checkAddresses(shelf: ShelfFile): readonly string[] {
 /** The ranges of pods and Services are large enough, and apart from each other. */
 function checkRanges(shelf: ShelfFile): readonly string[] {
   const { clusterCidr, serviceCidr } = rangesOf(shelf);
-  const [pods, services] = [parseIpv4Cidr(clusterCidr), parseIpv4Cidr(serviceCidr)];
+  const [pods, services] = [parseNetwork(clusterCidr), parseNetwork(serviceCidr)];
   if (pods === undefined || services === undefined) return [];
   const errors: string[] = [];
   const boards = Object.keys(shelf.boards).length;
   if (addressCount(pods) < boards * POD_ADDRESSES_PER_BOARD)
     errors.push(`clusterCidr: ${clusterCidr} is too small: each of the ${boards} boards takes a /24 of it`);
   if (services.prefixLength > SERVICE_PREFIX_MAX) errors.push(`serviceCidr: ${serviceCidr} is too small`);
-  if (isIn(formatIpv4(pods.base), serviceCidr) || isIn(formatIpv4(services.base), clusterCidr))
+  if (holds(services, formatAddress(pods)) || holds(pods, formatAddress(services)))
     errors.push(`clusterCidr: ${clusterCidr} overlaps serviceCidr ${serviceCidr}`);
   return errors;
 }
 
-function isIn(address: string, cidr: string): boolean {
-  const parsed = parseIpv4Cidr(cidr);
-  return parsed !== undefined && holdsIpv4(parsed, address);
-}
-
 function isEdge(address: string, cidr: string): boolean {
-  const parsed = parseIpv4Cidr(cidr);
+  const parsed = parseNetwork(cidr);
   if (parsed === undefined || parsed.prefixLength > 30) return false;
-  const index = (parseIpv4(address) ?? 0) - parsed.base;
-  return index === 0 || index === addressCount(parsed) - 1;
+  return address === addressAt(cidr, 0) || address === addressAt(cidr, addressCount(parsed) - 1n);
 }

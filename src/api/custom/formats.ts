@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
+import { isIpv6 } from '../address.ts';
 import { parseDurationMs } from '../time.ts';
-import { isIpv6 } from '../validation/ip.ts';
 import { dns1123Label, dns1123Subdomain } from '../validation/names.ts';
 
 /** Whether a string has a format that schemas may name (kube-openapi pkg/validation/strfmt). */

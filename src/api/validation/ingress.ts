@@ -1,7 +1,7 @@
+import { isIp } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { forbiddenField, invalid, notSupported, required, tooLong } from '../field-error.ts';
 import type { Ingress, IngressClass } from '../objects.ts';
-import { isIp } from './ip.ts';
 import {
   dns1123Label,
   dns1123Subdomain,

@@ -1,7 +1,7 @@
+import { isCidr, isStrictSubnet } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { NetworkPolicy } from '../objects.ts';
-import { isCidr, isStrictSubnet } from './ip.ts';
 import { validateLabelSelector } from './label-selector.ts';
 import { portName, portNumber } from './names.ts';
 

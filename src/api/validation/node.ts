@@ -1,7 +1,8 @@
+import { isCidr } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { Node, Taint } from '../objects.ts';
-import { isCidr, hasFamilyTwice } from './ip.ts';
+import { hasFamilyTwice } from './ip.ts';
 import { labelValue, qualifiedName } from './names.ts';
 import { sameJson } from './object-meta.ts';
 import { validateQuantity } from './resources.ts';

@@ -1,9 +1,9 @@
+import { isIp } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { invalid, notSupported, required, tooMany, forbiddenField } from '../field-error.ts';
 import type { PodSpec } from '../objects.ts';
 import type { PodFacts } from './container.ts';
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from './container.ts';
-import { isIp } from './ip.ts';
 import { dns1123Label, dns1123Subdomain, qualifiedName, searchDomain } from './names.ts';
 import { duplicates, validateLabels } from './object-meta.ts';
 import { validateAffinity, validateTolerations, validateTopologySpread } from './placement.ts';

@@ -1,7 +1,7 @@
+import { canonicalCidr, canonicalIp, isCidr } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { invalid, required } from '../field-error.ts';
 import type { IPAddress, ServiceCIDR } from '../objects.ts';
-import { canonicalCidr, canonicalIp, isCidr } from './ip.ts';
 import { dns1123Subdomain, pathSegmentName } from './names.ts';
 import { IMMUTABLE, immutable } from './object-meta.ts';
 

@@ -1,7 +1,8 @@
+import { isCidr, isIp } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { Service, ServicePort, ServiceSpec } from '../objects.ts';
-import { isCidr, isIp, NOT_AN_IP, ownOfHosts, hasFamilyTwice } from './ip.ts';
+import { hasFamilyTwice, NOT_AN_IP, ownOfHosts } from './ip.ts';
 import { dns1123Label, dns1123Subdomain, portNumber, qualifiedName } from './names.ts';
 import { immutable, validateLabels } from './object-meta.ts';
 import { validatePort } from './probe.ts';

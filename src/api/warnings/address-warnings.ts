@@ -1,4 +1,4 @@
-import { canonicalCidr, canonicalIp, isCidr, isIp } from '../validation/ip.ts';
+import { canonicalCidr, canonicalIp, isCidr, isIp } from '../address.ts';
 
 /** An IPv6 address that is written in another way than others write it is not found by them (RFC 5952). */
 export function addressWarning(text: string | undefined, path: string): string[] {

@@ -1,6 +1,6 @@
+import { canonicalCidr } from '../../api/address.ts';
 import type { KubeObject, Namespace, PriorityClass, ServiceCIDR } from '../../api/objects.ts';
 import { ignoring, isReason } from '../../api/status.ts';
-import { canonicalCidr } from '../../api/validation/ip.ts';
 import { SYSTEM_PRIORITIES } from '../../api/validation/policy.ts';
 import { rfc3339 } from '../../api/time.ts';
 import type { Clock } from '../../process/clock.ts';

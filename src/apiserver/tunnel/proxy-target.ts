@@ -1,4 +1,4 @@
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import type { Pod, Service } from '../../api/objects.ts';
 import { badRequest, isReason, StatusError } from '../../api/status.ts';
 import { ownOfHosts } from '../../api/validation/ip.ts';

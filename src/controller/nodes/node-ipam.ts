@@ -1,4 +1,4 @@
-import { addressAt, parseIpv4Cidr } from '../../api/ipv4.ts';
+import { addressAt, parseNetwork } from '../../api/address.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { Node } from '../../api/objects.ts';
 import { referenceTo } from '../../client/event-recorder.ts';
@@ -61,7 +61,7 @@ function podCidrs(node: Node): readonly string[] {
 /** The first /24 within `clusterCidr` that is not taken. @throws RangeError when that is no IPv4 prefix */
 export function firstFreeCidr(clusterCidr: string, taken: readonly string[]): string | undefined {
   const used = new Set(taken);
-  const prefixLength = parseIpv4Cidr(clusterCidr)?.prefixLength ?? NODE_PREFIX;
+  const prefixLength = parseNetwork(clusterCidr)?.prefixLength ?? NODE_PREFIX;
   const count = 2 ** Math.max(0, NODE_PREFIX - prefixLength);
   for (let index = 0; index < count; index += 1) {
     const cidr = `${addressAt(clusterCidr, index * 2 ** (32 - NODE_PREFIX))}/${NODE_PREFIX}`;

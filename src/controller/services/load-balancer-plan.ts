@@ -1,4 +1,4 @@
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import { assignedAddresses, LOAD_BALANCER_CLASS } from '../../api/load-balancer.ts';
 import type { Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import { INGRESS_PORTS } from '../../api/load-balancer.ts';
 import { readSources } from '../plan/sources.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';

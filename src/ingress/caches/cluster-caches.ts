@@ -1,4 +1,4 @@
-import { holdsIpv4, parseIpv4Cidr } from '../../api/ipv4.ts';
+import { holds } from '../../api/address.ts';
 import { NETWORK_SETTINGS } from '../../api/load-balancer.ts';
 import type { ConfigMap, EndpointSlice, Node, Secret, Service } from '../../api/objects.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -134,9 +134,7 @@ export class ClusterCaches {
 
   #isInside(address: string): boolean {
     return (
-      this.#options.clusterRanges
-        .flatMap((range) => parseIpv4Cidr(range) ?? [])
-        .some((range) => holdsIpv4(range, address)) ||
+      this.#options.clusterRanges.some((range) => holds(range, address)) ||
       this.nodes.lister.list().some(({ status }) => status?.addresses?.some((one) => one.address === address)) ||
       this.services.lister
         .list()

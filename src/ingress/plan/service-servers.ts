@@ -1,4 +1,4 @@
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import { isSharedWith, SHARE_WITH } from '../../api/load-balancer.ts';
 import type { Service, ServicePort } from '../../api/objects.ts';
 import { ownOfHosts } from '../../api/validation/ip.ts';

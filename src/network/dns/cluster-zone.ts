@@ -1,4 +1,4 @@
-import { holdsIpv4, type Ipv4Cidr, isIpv4, parseIpv4Cidr } from '../../api/ipv4.ts';
+import { holds, isIpv4, type Network, parseNetwork } from '../../api/address.ts';
 import type { DnsRecord } from './packet.ts';
 import { addressOfReverseName, reverseName } from './reverse-name.ts';
 import type { HeadlessEndpoint, NamedPort, ServiceRecord } from './service-record.ts';
@@ -30,7 +30,7 @@ const SPECIFICATION = '1.1.0';
 /** The zone of the cluster after the Kubernetes DNS-Based Service Discovery specification 1.1.0. Holds no time, asks nobody. */
 export class ClusterZone {
   readonly #domain: string;
-  readonly #ownCidrs: readonly Ipv4Cidr[];
+  readonly #ownCidrs: readonly Network[];
   readonly #dnsService: string;
   readonly #services = new Map<string, ServiceRecord>();
   readonly #namespaces = new Map<string, number>();
@@ -40,7 +40,7 @@ export class ClusterZone {
 
   constructor({ domain, ownCidrs, dnsService }: ClusterZoneOptions) {
     this.#domain = domain.toLowerCase();
-    this.#ownCidrs = ownCidrs.flatMap((text) => parseIpv4Cidr(text) ?? []);
+    this.#ownCidrs = ownCidrs.flatMap((text) => parseNetwork(text) ?? []);
     this.#dnsService = `${dnsService.name}.${dnsService.namespace}`;
   }
 
@@ -69,7 +69,7 @@ export class ClusterZone {
     const lower = name.toLowerCase();
     if (lower === this.#domain || lower.endsWith(`.${this.#domain}`)) return true;
     const address = addressOfReverseName(lower);
-    return address !== undefined && this.#ownCidrs.some((cidr) => holdsIpv4(cidr, address));
+    return address !== undefined && this.#ownCidrs.some((cidr) => holds(cidr, address));
   }
 
   /** @param name as asked: answers carry it so */

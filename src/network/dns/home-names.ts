@@ -1,4 +1,4 @@
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import type { AnnouncedNames } from './announced-names.ts';
 import type { DnsRecord } from './packet.ts';
 

@@ -1,4 +1,4 @@
-import { holdsIpv4, parseIpv4Cidr } from '../../api/ipv4.ts';
+import { holds } from '../../api/address.ts';
 import { assignedAddresses, localNames, nameHolders } from '../../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';
@@ -51,10 +51,10 @@ export function isExcluded({ metadata }: Node): boolean {
 
 /** Boards of the same network that may answer for addresses, by name, and where they are reached. All, when all are excluded. */
 export function candidates(nodes: readonly Node[], own: OwnNetwork): ReadonlyMap<string, string> {
-  const network = parseIpv4Cidr(`${own.address}/${own.prefixLength}`);
+  const network = `${own.address}/${own.prefixLength}`;
   const near = nodes.flatMap((node) => {
     const address = internalAddress(node);
-    const isNear = address !== undefined && network !== undefined && holdsIpv4(network, address);
+    const isNear = address !== undefined && holds(network, address);
     return isNear ? [{ name: node.metadata?.name ?? '', address, isWanted: !isExcluded(node) }] : [];
   });
   const wanted = near.filter(({ isWanted }) => isWanted);

@@ -1,4 +1,4 @@
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod } from '../../api/objects.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { createInformer, type Informer } from '../../client/informer.ts';

@@ -1,4 +1,4 @@
-import { parseIpv4Cidr } from '../../api/ipv4.ts';
+import { parseNetwork } from '../../api/address.ts';
 import type { NetworkPolicy } from '../../api/objects.ts';
 import { matchesLabels, selectorOf } from '../../api/selector.ts';
 import { textHash } from '../../api/text-hash.ts';
@@ -103,10 +103,10 @@ class PolicyPlanner {
   #peer(direction: Direction, namespace: string, { ipBlock, podSelector, namespaceSelector }: Peer): Statement[][] {
     const other = direction === 'ingress' ? sourceAddress('ip') : destinationAddress('ip');
     if (ipBlock !== undefined) {
-      const cidr = parseIpv4Cidr(ipBlock.cidr);
+      const cidr = parseNetwork(ipBlock.cidr, 'IPv4');
       if (cidr === undefined) return []; // of the other family
       const inside = cidr.prefixLength === 0 ? [] : [equals(other, addressOrPrefix(ipBlock.cidr))];
-      const except = (ipBlock.except ?? []).filter((one) => parseIpv4Cidr(one) !== undefined);
+      const except = (ipBlock.except ?? []).filter((one) => parseNetwork(one, 'IPv4') !== undefined);
       return [[...inside, ...except.map((one) => differs(other, addressOrPrefix(one)))]];
     }
     const pods = selectorOf(podSelector ?? {}) ?? [];

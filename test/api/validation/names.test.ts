@@ -1,4 +1,5 @@
 import t from 'tap';
+import { isCidr, isIp } from '../../../src/api/address.ts';
 import {
   configMapKey,
   dns1123Label,
@@ -7,7 +8,6 @@ import {
   portName,
   qualifiedName,
 } from '../../../src/api/validation/names.ts';
-import { isCidr, isIp } from '../../../src/api/validation/ip.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../../src/api/validation/object-meta.ts';
 
 void t.test('forms of names: what passes and what does not', (t) => {

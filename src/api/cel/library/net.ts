@@ -1,5 +1,4 @@
-import { isIpv4 } from '../../ipv4.ts';
-import { isIpv6 } from '../../validation/ip.ts';
+import { ADDRESS_BITS, formatAddress, parseAddress } from '../../address.ts';
 import { add, type Cost, fixed, scale, TRAVERSAL, traversal, UNKNOWN_SIZE } from '../cost.ts';
 import type { Row } from '../function.ts';
 import { opaque, type Type } from '../type.ts';
@@ -56,25 +55,8 @@ class Cidr extends CelObject {
 }
 
 function parse(text: string): Ip | null {
-  if (isIpv4(text)) return new Ip(ipv4Value(text), 32);
-  if (!isIpv6(text)) return null;
-  const hex = text.replace(/[^:]*\.[^:]*$/, (tail) => {
-    const value = ipv4Value(tail);
-    return `${(value >> 16n).toString(16)}:${(value & 0xffffn).toString(16)}`;
-  });
-  const [head = '', tail] = hex.split('::');
-  const groups = (part: string | undefined): string[] => (part === undefined || part === '' ? [] : part.split(':'));
-  const [first, last] = [groups(head), groups(tail)];
-  const zeros = Array.from({ length: 8 - first.length - last.length }, () => '0');
-  const all = [...first, ...(tail === undefined ? [] : zeros), ...last];
-  return new Ip(
-    all.reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n),
-    128,
-  );
-}
-
-function ipv4Value(text: string): bigint {
-  return text.split('.').reduce((value, part) => (value << 8n) | BigInt(part), 0n);
+  const address = parseAddress(text);
+  return address === undefined ? null : new Ip(address.value, ADDRESS_BITS[address.family]);
 }
 
 /** Addresses that stand for IPv4 ones have two forms, and are no address here. */
@@ -108,17 +90,7 @@ function toCidr(text: string): Value {
 
 /** The canonical text (RFC 5952): the longest run of zeros left out. */
 function formatIp({ value, bits }: Ip): string {
-  if (bits === 32) return [24n, 16n, 8n, 0n].map((shift) => String((value >> shift) & 0xffn)).join('.');
-  const groups = Array.from({ length: 8 }, (_none, i) => ((value >> BigInt(112 - 16 * i)) & 0xffffn).toString(16));
-  const text = `:${groups.join(':')}:`;
-  const runs = [...text.matchAll(/(?::0)+(?=:)/g)].filter(([run]) => run.length > 2);
-  const longest = runs.reduce<RegExpExecArray | undefined>(
-    (best, run) => (best === undefined || run[0].length > best[0].length ? run : best),
-    undefined,
-  );
-  if (longest === undefined) return groups.join(':');
-  const start = text.slice(1, longest.index);
-  return `${start}::${text.slice(longest.index + longest[0].length + 1, -1)}`;
+  return formatAddress({ family: bits === 32 ? 'IPv4' : 'IPv6', value });
 }
 
 function masked({ ip, length }: Cidr): Cidr {
