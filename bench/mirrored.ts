@@ -2,7 +2,7 @@
  * A mirrored volume beside a plain folder of the same disk, both boards on loopback: processor time and bytes for an fsync and
  * for large writes, then memory and work at rest with eight volumes. As root, after a first `npm run up`.
  *
- *   node bench/mirrored.ts --memory 160      in its place: writes three times as many MiB, with the writer held to them
+ *   node bench/mirrored.ts --memory 160      in its place: writes three times as many MiB, with writer and daemons held to them
  */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
@@ -50,6 +50,15 @@ async function measure(what: string, count: number, work: () => Promise<unknown>
   console.log(`${what}: ${wall} ms, ${cpu} ms of processor, ${a} and ${b} bytes to the two disks`);
 }
 
+/** Says where the daemons' threads wait, and aborts the volume's FUSE connection: no signal ends such a wait. */
+async function endDeadlock(folder: string): Promise<void> {
+  for (const file of processesOf('a').flatMap((pid) => globSync(`/proc/${pid}/task/*/stack`))) {
+    const stack = readFileSync(file, 'utf8');
+    if (stack.includes('writeback')) console.log(`${file}\n${stack}`);
+  }
+  await execAny(['umount', '--force', '--no-canonicalize', join(folder, '../../disk')]);
+}
+
 async function underPressure(mib: number): Promise<void> {
   const isV1 = existsSync('/sys/fs/cgroup/memory/memory.limit_in_bytes');
   const own = (isV1 ? /^\d+:memory:(.*)$/m : /^0::(.*)$/m).exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '';
@@ -59,9 +68,12 @@ async function underPressure(mib: number): Promise<void> {
   await mkdir(group);
   try {
     await writeFile(join(group, isV1 ? 'memory.limit_in_bytes' : 'memory.max'), String(mib * 2 ** 20));
-    // The writer alone, as a pod. With the daemons in the group too, cgroup v1 deadlocks (docs/mirrored.md).
+    const folder = await shelf.mount('a', volume);
+    // One group for all, as a board of the rack is.
+    for (const pid of processesOf('a')) await writeFile(join(group, 'cgroup.procs'), String(pid));
     const script = `echo 0 >${group}/cgroup.procs; dd if=/dev/zero of="$0/fill" bs=1M count=${mib * 3} conv=fsync && rm "$0/fill"`;
-    const { code, stderr } = await execAny(['sh', '-c', script, await shelf.mount('a', volume)], LONG);
+    const { code, stderr } = await execAny(['sh', '-c', script, folder], { timeoutMs: 120_000 });
+    if (code !== 0) await endDeadlock(folder);
     const hits = readFileSync(join(group, isV1 ? 'memory.failcnt' : 'memory.events'), 'utf8').trim();
     console.log(
       `${mib * 3} MiB written within ${mib} MiB: exit ${code}, ${stderr.trim().split('\n').at(-1)}; limit hit: ${hits}`,

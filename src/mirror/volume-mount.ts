@@ -1,7 +1,9 @@
 import { access, mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { limitDirtyPages, unlimitDirtyPages } from '../host/dirty-limit.ts';
 import { exec, execAny } from '../host/exec.ts';
 import { readMounts, unmountBelow } from '../host/mount.ts';
+import type { Log } from '../process/log.ts';
 import { Turns } from '../process/turns.ts';
 import { daemonFiles } from './storage-daemon.ts';
 
@@ -25,10 +27,12 @@ const CAP_SYS_RESOURCE = 1n << 24n;
 export class VolumeMount {
   readonly #dir: string;
   readonly #point: string;
+  readonly #log: Log;
   readonly #turns = new Turns();
   #isMounted = false;
 
-  constructor(dir: string) {
+  constructor(dir: string, log: Log) {
+    this.#log = log;
     this.#dir = dir;
     this.#point = join(dir, 'mount');
   }
@@ -51,6 +55,9 @@ export class VolumeMount {
       if (growth !== undefined && !isOnline)
         await exec(['sh', '-c', GROW_UNMOUNTED, disk], SLOW).catch(growth.onFailure);
       const { stdout } = await exec(['sh', '-ec', MOUNT, disk, this.#point], SLOW);
+      await limitDirtyPages(stdout.trim()).catch((error: unknown) =>
+        this.#log.warn('a volume has no limit on dirty pages, and can deadlock when memory is short', { error }),
+      );
       if (growth !== undefined && isOnline) await exec(['resize2fs', stdout.trim()], SLOW).catch(growth.onFailure);
       await exec(['mkdir', '--parents', '--mode=0777', data], SLOW);
     });
@@ -77,7 +84,7 @@ export class VolumeMount {
     await this.#turns.run('', async () => {
       if (!this.#isMounted) return;
       await exec(['sync', '--file-system', this.#point], SLOW);
-      await unmountBelow(this.#point);
+      await releaseMounts(this.#point);
     });
   }
 }
@@ -93,12 +100,20 @@ export async function requireKernel(): Promise<void> {
     });
 }
 
-/** Clears a folder of daemons that have ended. A frozen file system would keep its loop device for ever. */
+/** Clears a folder of daemons that have ended. */
 export async function clearDaemonFolder(dir: string): Promise<void> {
-  for (const { path, type } of await readMounts())
-    if (type === 'ext4' && path.startsWith(`${dir}/`)) await execAny(['fsfreeze', '--unfreeze', path]);
-  await unmountBelow(dir);
+  await releaseMounts(dir);
   await rm(dir, { recursive: true, force: true });
+}
+
+/** Unmounts all at and below `dir`. A frozen file system would keep its loop device for ever. */
+async function releaseMounts(dir: string): Promise<void> {
+  for (const { path, type, source } of await readMounts()) {
+    if (type !== 'ext4' || !`${path}/`.startsWith(`${dir}/`)) continue;
+    await execAny(['fsfreeze', '--unfreeze', path]);
+    await unlimitDirtyPages(source);
+  }
+  await unmountBelow(dir);
 }
 
 async function mayResizeOnline(): Promise<boolean> {

@@ -63,7 +63,7 @@ export class Writer {
     this.identity = options.identity;
     this.#record = options.record;
     this.#dir = join(options.context.runDir, 'daemons', options.identity.session);
-    this.#mount = new VolumeMount(this.#dir);
+    this.#mount = new VolumeMount(this.#dir, options.context.log);
   }
 
   /** Set once nothing can be written any more. */

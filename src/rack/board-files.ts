@@ -32,6 +32,8 @@ Before=containerd.service sysinit.target
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=/bin/sh -c 'for dir in /sys/fs/cgroup/*/; do mount -o remount,bind,rw "$dir"; done'
+# Without a limit on its dirty pages, a mirrored volume deadlocks in a full v1 group.
+ExecStart=-/bin/mount --bind /opt/bdi /sys/devices/virtual/bdi
 
 [Install]
 WantedBy=sysinit.target

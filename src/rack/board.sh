@@ -22,6 +22,8 @@ boot() {
     # A checkout has the rack itself inside; an installed package has not.
     set --
     [ ! -d "$checkout/.rack" ] || set -- --tmpfs=/opt/checkout/.rack:mode=0555
+    # With cgroup v1, mirrored volumes limit the dirty pages of their loop devices (board-files.ts).
+    [ ! -d /sys/fs/cgroup/memory ] || set -- "$@" --bind=/sys/devices/virtual/bdi:/opt/bdi
     exec systemd-nspawn --quiet --boot --console=pipe --directory="$dir/root" \
       --machine="bramble-$machine" --hostname="$machine" --register=no --keep-unit \
       --network-bridge=rack0 --resolv-conf=off --timezone=off --link-journal=no \

@@ -1,4 +1,5 @@
 import { readlink } from 'node:fs/promises';
+import { unlimitDirtyPages } from '../host/dirty-limit.ts';
 import { execAny } from '../host/exec.ts';
 import { readFileIfThere } from '../host/file.ts';
 import { findBoardProcesses, type ProcessRow, readProcessTable } from './board-process.ts';
@@ -20,8 +21,10 @@ export async function endMirroredVolumes(boardDir: string): Promise<void> {
   for (const { pid } of [...table.filter(isMirrorPart), ...table.filter(isStorageDaemon)])
     if (board !== undefined && (await pidNamespace(pid)) === board) killProcess(pid);
   const mounts = (await readFileIfThere(`/proc/${init}/mounts`).catch(() => '')) ?? '';
-  for (const [, path = ''] of mounts.matchAll(/^\/dev\/loop\d+ (\/run\/bramble-mirror\/\S+)/gm))
+  for (const [, device = '', path = ''] of mounts.matchAll(/^(\/dev\/loop\d+) (\/run\/bramble-mirror\/\S+)/gm)) {
     await execAny(['fsfreeze', '--unfreeze', `/proc/${init}/root${path}`]);
+    await unlimitDirtyPages(device);
+  }
 }
 
 function isMirrorPart({ argv }: ProcessRow): boolean {
