@@ -91,8 +91,7 @@ fi
 sh scripts/link-node.sh
 
 schemas=src/api/schema
-if [ ! -e $schemas/definitions.json ] || [ $schemas/generate.ts -nt $schemas/definitions.json ] ||
-  [ $schemas/merge-rules.json -nt $schemas/definitions.json ]; then
+if [ ! -e $schemas/definitions.json ] || [ -n "$(find $schemas -type f -newer $schemas/definitions.json)" ]; then
   echo "setup: generating API schemas" >&2
   npm run --silent generate >&2 || fail "npm run generate failed"
 fi

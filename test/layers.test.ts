@@ -39,7 +39,7 @@ const LAYERS: Record<string, readonly string[]> = {
   // Scheduler and controllers act through the API, never on a machine.
   scheduler: [...GROUND, 'client'],
   controller: [...GROUND, 'client', 'wire', 'pki', 'settings'],
-  kubelet: [...ON_BOARD, 'protobuf'],
+  kubelet: [...ON_BOARD, 'protobuf', 'pki'],
   proxy: [...ON_BOARD, 'nft'],
   network: [...ON_BOARD, 'nft'],
   ingress: [...ON_BOARD, 'pki', 'settings'],

@@ -140,6 +140,7 @@ export type { IObjectMeta as ObjectMeta } from '@kubernetes-models/apimachinery/
 export type { IOwnerReference as OwnerReference } from '@kubernetes-models/apimachinery/apis/meta/v1/OwnerReference';
 export type { ILabelSelector as LabelSelector } from '@kubernetes-models/apimachinery/apis/meta/v1/LabelSelector';
 export type { IDeleteOptions as DeleteOptions } from '@kubernetes-models/apimachinery/apis/meta/v1/DeleteOptions';
+import type { IDeviceTaint } from 'kubernetes-models/resource.k8s.io/v1/DeviceTaint';
 import type { IObjectMeta } from '@kubernetes-models/apimachinery/apis/meta/v1/ObjectMeta';
 
 /** What every stored object has, whatever its kind. */
@@ -156,12 +157,49 @@ export interface Condition {
   reason: string;
   message: string;
   lastTransitionTime: string;
+  observedGeneration?: number;
 }
 
-/** Has all objects of a resource stored anew (storagemigration.k8s.io/v1beta1). */
+/** Has all objects of a resource stored anew (storagemigration.k8s.io). */
 export interface StorageVersionMigration extends KubeObject {
   spec?: { resource?: { group?: string; resource?: string } };
   status?: { conditions?: Condition[]; resourceVersion?: string };
+}
+
+/** Root certificates that pods mount (certificates.k8s.io). */
+export interface ClusterTrustBundle extends KubeObject {
+  spec: { signerName?: string; trustBundle: string };
+}
+
+/** A kubelet's request for a pod's certificate (certificates.k8s.io). */
+export interface PodCertificateRequest extends KubeObject {
+  spec: {
+    signerName: string;
+    podName: string;
+    podUID: string;
+    serviceAccountName: string;
+    serviceAccountUID: string;
+    nodeName: string;
+    nodeUID: string;
+    maxExpirationSeconds?: number;
+    stubPKCS10Request: string;
+    unverifiedUserAnnotations?: Record<string, string>;
+  };
+  status?: {
+    conditions?: Condition[];
+    certificateChain?: string;
+    notBefore?: string;
+    beginRefreshAt?: string;
+    notAfter?: string;
+  };
+}
+
+export type DeviceTaint = IDeviceTaint;
+
+/** Taints the devices that it selects (resource.k8s.io). */
+export interface DeviceTaintRule extends KubeObject {
+  spec: { deviceSelector?: { driver?: string; pool?: string; device?: string }; taint: DeviceTaint };
+  status?: { conditions?: Condition[] };
 }
 
 /** An object of a kind not known to the compiler: fields are looked at by name. */

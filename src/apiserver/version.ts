@@ -1,13 +1,13 @@
-import { KUBERNETES_VERSION } from '../api/version.ts';
+import { KUBERNETES_MINOR, KUBERNETES_VERSION } from '../api/version.ts';
 
 /** What `/version` says: the API that is served, and what serves it (apimachinery version.Info). */
 export const VERSION = {
   major: '1',
-  minor: '36',
+  minor: String(KUBERNETES_MINOR),
   emulationMajor: '1',
-  emulationMinor: '36',
+  emulationMinor: String(KUBERNETES_MINOR),
   minCompatibilityMajor: '1',
-  minCompatibilityMinor: '35',
+  minCompatibilityMinor: String(KUBERNETES_MINOR - 1),
   gitVersion: `${KUBERNETES_VERSION}+bramble`,
   gitCommit: '0000000000000000000000000000000000000000',
   gitTreeState: 'clean',

@@ -60,6 +60,11 @@ export const customResourceDefinitions = builtIn<CustomResourceDefinition>(
 export const storageVersionMigrations = builtIn<objects.StorageVersionMigration>(
   'storageversionmigrations.storagemigration.k8s.io',
 );
+export const clusterTrustBundles = builtIn<objects.ClusterTrustBundle>('clustertrustbundles.certificates.k8s.io');
+export const podCertificateRequests = builtIn<objects.PodCertificateRequest>(
+  'podcertificaterequests.certificates.k8s.io',
+);
+export const deviceTaintRules = builtIn<objects.DeviceTaintRule>('devicetaintrules.resource.k8s.io');
 export const leases = builtIn<objects.Lease>('leases.coordination.k8s.io');
 export const endpointSlices = builtIn<objects.EndpointSlice>('endpointslices.discovery.k8s.io');
 export const networkPolicies = builtIn<objects.NetworkPolicy>('networkpolicies.networking.k8s.io');

@@ -48,6 +48,9 @@ import {
   createVolumeProtection,
 } from './volumes/volume-protection.ts';
 import { createTtlAfterFinishedController } from './workloads/ttl-after-finished.ts';
+import { createDeviceTaintEviction } from './devices/device-taint-eviction.ts';
+import { createApiTrustBundlePublisher } from './identity/api-trust-bundle.ts';
+import { createPodCertificateCleaner } from './identity/pod-certificate-cleaner.ts';
 
 /** What single controllers need to know. */
 export interface ControllerSettings {
@@ -86,6 +89,13 @@ export function allControllers(settings: ControllerSettings): readonly Entry[] {
     ['serviceaccount-controller', 'service-account-controller', createServiceAccountController],
     ['clusterrole-aggregation-controller', 'clusterrole-aggregation-controller', createClusterRoleAggregation],
     ['resourceclaim-controller', 'resource-claim-controller', createResourceClaimController],
+    ['device-taint-eviction-controller', 'device-taint-eviction-controller', createDeviceTaintEviction],
+    ['podcertificaterequest-cleaner-controller', 'podcertificaterequestcleaner', createPodCertificateCleaner],
+    [
+      'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+      'kube-apiserver-serving-clustertrustbundle-publisher',
+      createApiTrustBundlePublisher(authority.certPem),
+    ],
     ['resourcequota-controller', 'resourcequota-controller', createResourceQuotaController],
     ['root-ca-certificate-publisher-controller', 'root-ca-cert-publisher', createRootCaController(authority.certPem)],
     ['node-ipam-controller', 'node-controller', createNodeIpamController(clusterCidr)],

@@ -230,6 +230,7 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
       };
       return (await puller.ensure(pod, asked, secrets, undefined, signal)).ref;
     },
+    warn: (pod, reason, message) => events.emit(pod, { type: 'Warning', reason, message }),
     pods: later.pods,
     downwardValue: (pod, item) => downwardValue(pod, item, boardResources, options.nodeIps),
   });

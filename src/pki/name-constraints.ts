@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { decode, encode, within } from './der.ts';
 
 /** The name constraints of an authority (RFC 5280 section 4.2.1.10), as far as they are about DNS names. */
 
@@ -12,11 +13,6 @@ const TAG = {
   dnsName: 0x82,
   address: 0x87,
 } as const;
-
-interface Element {
-  readonly tag: number;
-  readonly content: Buffer;
-}
 
 /** The extension's value, DER: names in these domains alone, and no IPv4 or IPv6 address. */
 export function encodeNameConstraints(domains: readonly string[]): Buffer {
@@ -50,28 +46,4 @@ export function permittedDomains(certPem: string): readonly string[] | undefined
 /** Whether the host is one of the domains or lies in one. */
 export function isInDomains(host: string, domains: readonly string[]): boolean {
   return domains.some((domain) => host === domain || host.endsWith(domain.startsWith('.') ? domain : `.${domain}`));
-}
-
-function encode(tag: number, parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  const { length } = content;
-  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...size]), content]);
-}
-
-function within(element: Element | undefined): Element[] {
-  return element === undefined ? [] : decode(element.content);
-}
-
-function decode(bytes: Buffer): Element[] {
-  const elements: Element[] = [];
-  for (let at = 0; at < bytes.length;) {
-    const first = bytes.readUInt8(at + 1);
-    const more = first < 0x80 ? 0 : first - 0x80;
-    const start = at + 2 + more;
-    const end = start + (more === 0 ? first : bytes.readUIntBE(at + 2, more));
-    elements.push({ tag: bytes.readUInt8(at), content: bytes.subarray(start, end) });
-    at = end;
-  }
-  return elements;
 }

@@ -31,7 +31,7 @@ export interface StorageEvent {
 /** Something that claims of devices depend on. */
 export interface DeviceEvent {
   readonly resource: 'Devices';
-  readonly kind: 'ResourceClaim' | 'DeviceClass' | 'ResourceSlice';
+  readonly kind: 'ResourceClaim' | 'DeviceClass' | 'ResourceSlice' | 'DeviceTaintRule';
   readonly now: KubeObject;
   /** A claim has given its devices back. */
   readonly isFreed: boolean;

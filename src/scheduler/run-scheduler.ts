@@ -1,10 +1,11 @@
 import type { MetricRegistry } from '../process/metrics.ts';
-import type { Namespace, Pod, StatefulSet } from '../api/objects.ts';
-import type { ApiClient } from '../client/api-client.ts';
+import type { KubeObject, Namespace, Pod, StatefulSet } from '../api/objects.ts';
+import type { ApiClient, Resource } from '../client/api-client.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
 import { createInformer } from '../client/informer.ts';
 import { createInformerSet } from '../client/informer-set.ts';
 import {
+  deviceTaintRules,
   namespaces,
   nodes,
   podDisruptionBudgets,
@@ -51,9 +52,9 @@ export async function runScheduler(options: SchedulerOptions, signal: AbortSigna
   const set = createInformerSet(client, { clock, log, random });
   const [serviceCache, replicaSetCache] = [set.of(services), set.of(replicaSets)];
   const [nodeCache, namespaceCache] = [set.of(nodes), set.of(namespaces, {})];
-  const hasStatefulSets = options.hasStatefulSets ?? (await servesStatefulSets(client, clock, signal));
+  const hasStatefulSets = options.hasStatefulSets ?? (await serves(client, statefulSets, clock, signal));
   const storage = volumeInformers(set);
-  const devices = deviceInformers(set);
+  const devices = deviceInformers(set, await serves(client, deviceTaintRules, clock, signal));
   const budgets = set.of(podDisruptionBudgets);
   const statefulSetCache = hasStatefulSets ? set.of(statefulSets) : undefined;
   // Pods that have ended take no room and are never placed: they need not be kept.
@@ -149,11 +150,16 @@ function countRejected(rejected: Iterable<QueuedPod>): { plugin: string; profile
 const DISCOVERY_RETRY_MS = 1000;
 
 /** Asks discovery until it answers: an API server that starts beside us takes its time. */
-async function servesStatefulSets(client: ApiClient, clock: Clock, signal: AbortSignal): Promise<boolean> {
+async function serves(
+  client: ApiClient,
+  { group, version, plural }: Resource<KubeObject>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<boolean> {
   while (!signal.aborted) {
     try {
-      const list = (await client.request('GET', '/apis/apps/v1', undefined, signal)) as Resources;
-      return list.resources?.some(({ name }) => name === 'statefulsets') ?? false;
+      const list = (await client.request('GET', `/apis/${group}/${version}`, undefined, signal)) as Resources;
+      return list.resources?.some(({ name }) => name === plural) ?? false;
     } catch (error) {
       if (error instanceof StatusError && error.code < 500 && error.reason !== 'TooManyRequests') return false;
     }

@@ -1,13 +1,16 @@
 import t from 'tap';
+import { conditionOf } from '../../src/api/condition.ts';
 import type { Pod } from '../../src/api/objects.ts';
 import {
   deviceClasses,
+  deviceTaintRules,
   nodes,
   pods,
   resourceClaims,
   resourceClaimTemplates,
   resourceSlices,
 } from '../../src/client/resources.ts';
+import { createDeviceTaintEviction } from '../../src/controller/devices/device-taint-eviction.ts';
 import { createResourceClaimController } from '../../src/controller/devices/resource-claim.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { runScheduler } from '../../src/scheduler/run-scheduler.ts';
@@ -22,8 +25,9 @@ function podWithClaim(name: string): Pod {
 
 // KEP-4381: a claim is made from the pod's template, gets its devices with the pod's node, and gives them back after the pod.
 void t.test('the one camera goes from pod to pod, with its node', async (t) => {
-  const cluster = startCluster(t, [createResourceClaimController]);
+  const cluster = startCluster(t, [createResourceClaimController, createDeviceTaintEviction]);
   const { client, clock } = cluster;
+  client.onRequest = () => ({ resources: [{ name: 'devicetaintrules' }] });
   const stop = new AbortController();
   const scheduling = runScheduler(
     { client, clock, log: silentLog, random: () => 0, hasStatefulSets: false },
@@ -75,4 +79,29 @@ void t.test('the one camera goes from pod to pod, with its node', async (t) => {
   t.equal(await nodeOf('second'), 'n2');
   const left = (await client.list(resourceClaims)).items.map(({ status }) => status?.reservedFor?.[0]?.name);
   t.same(left, ['second'], 'the claim of the pod that has ended is deleted');
+
+  // KEP-5055: a rule taints the camera, which drives its pod away and keeps others off until the rule is deleted.
+  const taint = { key: 'example.com/broken', effect: 'NoSchedule' } as const;
+  const spec = { deviceSelector: { device: 'csi0' }, taint };
+  const rule = { namespace: '', name: 'broken' };
+  await client.create(deviceTaintRules, { ...APART, kind: 'DeviceTaintRule', metadata: { name: rule.name }, spec });
+  await cluster.settle();
+  t.equal((await client.get(pods, 'ns', 'second')).metadata?.deletionTimestamp, undefined);
+  await client.patch(deviceTaintRules, rule, { type: 'merge', body: { spec: { taint: { effect: 'NoExecute' } } } });
+  await cluster.settle();
+  const evicted = await client.get(pods, 'ns', 'second');
+  t.equal(conditionOf(evicted, 'DisruptionTarget')?.reason, 'DeletionByDeviceTaintManager');
+  t.ok(evicted.metadata?.deletionTimestamp);
+  t.equal(conditionOf(await client.get(deviceTaintRules, '', rule.name), 'EvictionInProgress')?.reason, 'Completed');
+  await client.delete(pods, { namespace: 'ns', name: 'second' }, { gracePeriodSeconds: 0 });
+  await client.create(pods, podWithClaim('third'));
+  const afterBackoff = async (): Promise<string> => {
+    await cluster.settle();
+    await clock.advance(10_000);
+    await cluster.settle();
+    return nodeOf('third');
+  };
+  t.equal(await afterBackoff(), '');
+  await client.delete(deviceTaintRules, rule);
+  t.equal(await afterBackoff(), 'n2');
 });

@@ -73,6 +73,7 @@ export function handleFor(
       claims: fixedInformer(resourceClaims),
       classes: fixedInformer(deviceClasses),
       slices: fixedInformer(resourceSlices),
+      rules: undefined,
     }),
     disruptionBudgets: () => [],
     gangOf: () => undefined,

@@ -1,5 +1,6 @@
 import type { Field, FieldShape, ObjectShape, Shapes } from '../schema/shape.ts';
 import { ANY, ANY_ATOMIC, type MapType, type MergeType } from './merge-type.ts';
+import { isDisabledField } from '../schema/disabled-fields.ts';
 
 /** The types of the built-in kinds. One that was asked for is kept. */
 export class ShapeTypes {
@@ -21,7 +22,7 @@ export class ShapeTypes {
     return struct;
   }
 
-  #structOf({ fields, isAtomic }: ObjectShape): MapType {
+  #structOf({ name: struct, fields, isAtomic }: ObjectShape): MapType {
     const types = new Map<string, MergeType>();
     return {
       type: 'map',
@@ -29,7 +30,8 @@ export class ShapeTypes {
       field: (name) => {
         const known = types.get(name);
         const field = fields.get(name);
-        if (known !== undefined || field === undefined) return known;
+        if (known !== undefined) return known;
+        if (field === undefined) return isDisabledField(struct, name) ? ANY_ATOMIC : undefined;
         const type = this.#fieldType(field);
         types.set(name, type);
         return type;

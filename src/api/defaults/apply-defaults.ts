@@ -23,6 +23,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
+  PodCertificateRequest,
   PodDisruptionBudget,
   PodTemplate,
   PriorityClass,
@@ -79,6 +80,7 @@ import {
 type Defaulter = (object: KubeObject) => void;
 
 const PREEMPTS = 'PreemptLowerPriority';
+const POD_CERTIFICATE_SECONDS = 86_400;
 
 /** By group and kind. The objects were checked against their kind's schema when they were decoded, so the casts hold. */
 const DEFAULTERS: ReadonlyMap<string, Defaulter> = new Map<string, Defaulter>([
@@ -111,6 +113,10 @@ const DEFAULTERS: ReadonlyMap<string, Defaulter> = new Map<string, Defaulter>([
   ['HorizontalPodAutoscaler.autoscaling', (object) => defaultAutoscaler(object as HorizontalPodAutoscaler)],
   ['CronJob.batch', (object) => defaultCronJob(object as CronJob)],
   ['Job.batch', (object) => defaultJob(object as Job)],
+  [
+    'PodCertificateRequest.certificates.k8s.io',
+    (object) => void ((object as PodCertificateRequest).spec.maxExpirationSeconds ??= POD_CERTIFICATE_SECONDS),
+  ],
   ['EndpointSlice.discovery.k8s.io', (object) => defaultEndpointSlice(object as EndpointSlice)],
   ...named('flowcontrol.apiserver.k8s.io', {
     FlowSchema: (object) => defaultFlowSchema(object as FlowSchema),

@@ -68,4 +68,5 @@ export function defaultCsiDriver({ spec }: CSIDriver): void {
   spec.volumeLifecycleModes ??= ['Persistent'];
   spec.requiresRepublish ??= false;
   spec.seLinuxMount ??= false;
+  spec.preventPodSchedulingIfMissing ??= false;
 }

@@ -12,6 +12,9 @@ const COORDINATION: Home = { group: 'coordination.k8s.io', version: 'v1' };
 const DISCOVERY: Home = { group: 'discovery.k8s.io', version: 'v1' };
 const EXTENSIONS: Home = { group: 'apiextensions.k8s.io', version: 'v1' };
 const EVENTS: Home = { group: 'events.k8s.io', version: 'v1' };
+const MIGRATION_BETA: Home = { group: 'storagemigration.k8s.io', version: 'v1beta1' };
+
+const MIGRATION = { namespaced: false, subresources: [status('StorageVersionMigration')] };
 
 /** The HTTP verbs by which a stream is opened; discovery lists them as create and get. */
 const CONNECT: readonly Verb[] = ['create', 'get'];
@@ -154,6 +157,14 @@ export const KINDS: readonly Kind[] = [
       status('CertificateSigningRequest'),
     ],
   }),
+  row(CERTIFICATES, 'ClusterTrustBundle', 'clustertrustbundles', {
+    namespaced: false,
+    selectableFields: ['spec.signerName'],
+  }),
+  row(CERTIFICATES, 'PodCertificateRequest', 'podcertificaterequests', {
+    selectableFields: ['spec.signerName', 'spec.podName', 'spec.nodeName'],
+    subresources: [status('PodCertificateRequest')],
+  }),
   row(COORDINATION, 'Lease', 'leases'),
   row(DISCOVERY, 'EndpointSlice', 'endpointslices', { hasGeneration: true }),
   row(EXTENSIONS, 'CustomResourceDefinition', 'customresourcedefinitions', {
@@ -182,10 +193,12 @@ export const KINDS: readonly Kind[] = [
   row(RBAC, 'Role', 'roles'),
   row(RBAC, 'RoleBinding', 'rolebindings'),
   row(STORAGE, 'StorageClass', 'storageclasses', { shortNames: ['sc'], namespaced: false }),
-  row({ group: 'storagemigration.k8s.io', version: 'v1beta1' }, 'StorageVersionMigration', 'storageversionmigrations', {
-    namespaced: false,
-    subresources: [status('StorageVersionMigration')],
+  // Stored as v1beta1, the one version that API servers of earlier releases read.
+  row({ ...MIGRATION_BETA, version: 'v1' }, 'StorageVersionMigration', 'storageversionmigrations', {
+    ...MIGRATION,
+    storedAs: MIGRATION_BETA,
   }),
+  row(MIGRATION_BETA, 'StorageVersionMigration', 'storageversionmigrations', MIGRATION),
   ...TWIN_KINDS,
 ];
 

@@ -10,7 +10,12 @@ const POLICY: Home = { group: 'policy', version: 'v1' };
 const NODE: Home = { group: 'node.k8s.io', version: 'v1' };
 const RESOURCE: Home = { group: 'resource.k8s.io', version: 'v1' };
 
-const AUTOSCALER = { shortNames: ['hpa'], categories: ['all'], subresources: [status('HorizontalPodAutoscaler')] };
+const AUTOSCALER = {
+  hasGeneration: true,
+  shortNames: ['hpa'],
+  categories: ['all'],
+  subresources: [status('HorizontalPodAutoscaler')],
+};
 const EXTENSION = { namespaced: false, hasGeneration: true, categories: ['api-extensions'] };
 
 /** Kinds that kube-scheduler and kube-controller-manager wait for: without these rows neither could take our parts' places. */
@@ -113,11 +118,16 @@ export const TWIN_KINDS: readonly Kind[] = [
     shortNames: ['pc'],
   }),
   row(RESOURCE, 'DeviceClass', 'deviceclasses', { namespaced: false, hasGeneration: true }),
+  row(RESOURCE, 'DeviceTaintRule', 'devicetaintrules', {
+    namespaced: false,
+    hasGeneration: true,
+    subresources: [status('DeviceTaintRule')],
+  }),
   row(RESOURCE, 'ResourceClaim', 'resourceclaims', { subresources: [status('ResourceClaim')] }),
   row(RESOURCE, 'ResourceClaimTemplate', 'resourceclaimtemplates'),
   row(RESOURCE, 'ResourceSlice', 'resourceslices', {
     namespaced: false,
     hasGeneration: true,
-    selectableFields: ['spec.driver', 'spec.nodeName'],
+    selectableFields: ['spec.driver', 'spec.nodeName', 'spec.pool.name'],
   }),
 ];

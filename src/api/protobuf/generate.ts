@@ -3,7 +3,7 @@
  * another Kubernetes version; it reads folders and no network:
  *
  *     # prints a "Dir" each
- *     go mod download -json k8s.io/{api,apimachinery,apiextensions-apiserver,kube-aggregator}@v0.36.3
+ *     go mod download -json k8s.io/{api,apimachinery,apiextensions-apiserver,kube-aggregator}@v0.37.3
  *     node src/api/protobuf/generate.ts --from DIR --from DIR --from DIR --from DIR
  *
  * The Go sources and not the .proto files beside them: only the types say which fields are pointers or lack omitempty,
@@ -15,7 +15,8 @@ import { parseArgs } from 'node:util';
 import type { Definition } from '../schema/definition.ts';
 import { loadDefinitions } from '../schema/load.ts';
 import { goTypesOf } from './go-module.ts';
-import { fieldNumbersRow } from './go-struct.ts';
+import { fieldNumbersRow, type GoField } from './go-struct.ts';
+import { isDisabledField } from '../schema/disabled-fields.ts';
 
 const OUT = join(import.meta.dirname, 'field-numbers.json');
 
@@ -35,7 +36,10 @@ export function readFieldNumbers(
   const rows = new Map<string, string>();
   const add = (name: string): void => {
     const fields = structs.get(name);
-    const row = fieldNumbersRow(fields ?? []);
+    const { properties = {} } = definitions[name] ?? {};
+    // The decoder skips the number of a disabled field that has no definition.
+    const isDefined = ({ jsonName }: GoField): boolean => jsonName in properties || !isDisabledField(name, jsonName);
+    const row = fieldNumbersRow((fields ?? []).filter(isDefined));
     if (fields === undefined || row === '' || rows.has(name)) return;
     rows.set(name, row);
     for (const { jsonName, type, id } of fields)

@@ -3,6 +3,7 @@ import { StatusError } from '../status.ts';
 import type { Field, FieldShape, ObjectShape, Shapes } from './shape.ts';
 import { isNumber } from '../exact-json.ts';
 import { SCHEMA } from '../protobuf/decode-schemas.ts';
+import { DISABLED_FIELDS } from './disabled-fields.ts';
 
 /** A value that is not of its field's type, in the words of Go's decoder. */
 export class TypeMismatch extends Error {
@@ -20,18 +21,6 @@ const NEVER_ABSENT_LISTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['CustomResourceDefinitionSpec', ['versions']],
   ['NonResourcePolicyRule', ['verbs', 'nonResourceURLs']],
   ['PodFailurePolicyOnExitCodesRequirement', ['values']],
-]);
-
-/** Fields of features that are off in Kubernetes 1.36 and that Bramble lacks, by their type's name. They go without a word. */
-const DISABLED: ReadonlyMap<string, readonly string[]> = new Map([
-  ['CSIDriverSpec', ['preventPodSchedulingIfMissing']],
-  ['Device', ['nodeAllocatableResourceMappings']],
-  ['DeviceAttribute', ['bools', 'ints', 'strings', 'versions']],
-  ['Endpoint', ['deprecatedTopology']],
-  ['LeaseSpec', ['preferredHolder', 'strategy']],
-  ['Lifecycle', ['stopSignal']],
-  ['NodeSpec', ['configSource']],
-  ['VolumeProjection', ['clusterTrustBundle', 'podCertificate']],
 ]);
 
 /**
@@ -59,7 +48,7 @@ export function conformObject(value: unknown, shape: ObjectShape, shapes: Shapes
     if (isOmitted(next, field, shape.name) || (hasSignal && isEmpty(next))) delete value[name];
     else if (next !== inner) value[name] = next;
   }
-  for (const name of DISABLED.get(shape.name) ?? []) delete value[name];
+  for (const name of DISABLED_FIELDS.get(shape.name) ?? []) delete value[name];
   if (shape.name === 'JSONSchemaProps') conformAlternatives(value, shapes, path);
 }
 

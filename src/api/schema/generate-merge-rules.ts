@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util';
 import { goTypesOf, type GoTypes } from '../protobuf/go-module.ts';
 import type { GoField, Marker } from '../protobuf/go-struct.ts';
 import type { Definition, MergeExtensions, MergeRules, Property } from './definition.ts';
+import { isDisabledField } from './disabled-fields.ts';
 
 const REF = '#/definitions/';
 const OUT = join(import.meta.dirname, 'merge-rules.json');
@@ -28,10 +29,12 @@ export function mergeRulesOf(
   for (const [name, { properties = {} }] of Object.entries(definitions).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     const own: [string, MergeExtensions][] = [
       ['', mapRule(markers.get(name) ?? [])],
-      ...flatFields(name, fields).map((field): [string, MergeExtensions] => [
-        field.jsonName,
-        { ...fieldRule(field), ...defaultOf(field, properties[field.jsonName], definitions) },
-      ]),
+      ...flatFields(name, fields)
+        .filter(({ jsonName }) => jsonName in properties || !isDisabledField(name, jsonName))
+        .map((field): [string, MergeExtensions] => [
+          field.jsonName,
+          { ...fieldRule(field), ...defaultOf(field, properties[field.jsonName], definitions) },
+        ]),
     ];
     const said = own.filter(([, rule]) => Object.keys(rule).length > 0);
     if (said.length > 0) rules.push([name, Object.fromEntries(said)]);

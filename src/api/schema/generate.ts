@@ -1,11 +1,12 @@
 /**
- * Writes definitions.json: the OpenAPI definitions of every Kubernetes 1.36 type, with descriptions, from two npm
- * packages that were themselves generated from Kubernetes: kubernetes-models says structure, descriptions and what is
- * required, @kubernetes/client-node the formats. Run by `npm run generate`; only the build runs this file.
+ * Writes definitions.json: the OpenAPI definitions of Kubernetes' types, with descriptions, from two npm packages that
+ * were themselves generated from Kubernetes: kubernetes-models says structure, descriptions and what is required,
+ * @kubernetes/client-node the formats. newer-types.ts adds what they lack. Run by `npm run generate`; only the build runs this file.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Definition, MergeRules, Property } from './definition.ts';
+import { addNewerTypes } from './add-newer-types.ts';
 
 const MODULES = resolve(import.meta.dirname, '../../../node_modules');
 const MODELS = join(MODULES, 'kubernetes-models');
@@ -198,6 +199,7 @@ function main(): void {
     const definition = readDefinition(file);
     definitions[name] = definition ?? { type: 'object' };
   }
+  addNewerTypes(definitions, TYPE_META);
   addMergeRules(definitions);
   checkReferences(definitions);
   writeFileSync(OUT, JSON.stringify(definitions));

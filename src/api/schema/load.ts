@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { BETA } from './beta-definitions.ts';
 import type { Definitions } from './definition.ts';
 import { FieldNumbers } from '../protobuf/field-numbers.ts';
 import { ObjectDecoder } from '../protobuf/decode-object.ts';
@@ -11,7 +10,7 @@ const FILE = new URL('definitions.json', import.meta.url);
 
 /** All definitions with their descriptions: some megabytes, so whoever asks for them should not keep them. */
 export function loadDefinitions(): Definitions {
-  return { ...(JSON.parse(readFileSync(FILE, 'utf8')) as Definitions), ...BETA };
+  return JSON.parse(readFileSync(FILE, 'utf8')) as Definitions;
 }
 
 let shapes: Shapes | undefined;

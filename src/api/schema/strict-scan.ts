@@ -1,4 +1,5 @@
 import { Shapes, type FieldShape, type ObjectShape } from './shape.ts';
+import { isDisabledField } from './disabled-fields.ts';
 
 /** A value of no known shape that is looked into all the same. */
 const ANYTHING: FieldShape = { type: 'any' };
@@ -40,7 +41,7 @@ class StrictScan {
     this.#members((key, isDuplicate) => {
       const field = shape.fields.get(key);
       if (field === undefined) {
-        this.#report('unknown', key);
+        if (!isDisabledField(shape.name, key)) this.#report('unknown', key);
         return this.#skip();
       }
       if (isDuplicate) this.#report('duplicate', key);

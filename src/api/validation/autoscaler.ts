@@ -27,8 +27,8 @@ export function validateAutoscaler({ spec }: HorizontalPodAutoscaler): FieldErro
   const given: Partial<NonNullable<typeof spec>> = spec ?? {};
   const { minReplicas, maxReplicas = 0, scaleTargetRef, metrics = [], behavior } = given;
   const errors: FieldError[] = [];
-  if (minReplicas !== undefined && minReplicas < 1)
-    errors.push(invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 1'));
+  if (minReplicas !== undefined && minReplicas < 0)
+    errors.push(invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 0'));
   if (maxReplicas === 0) errors.push(required('spec.maxReplicas', 'must be set and greater than 0'));
   if (maxReplicas < 0) errors.push(invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to 1'));
   if (minReplicas !== undefined && maxReplicas < minReplicas)

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
 import type { CertificateSigningRequest } from '../objects.ts';
-import { dns1123Label, dns1123Subdomain } from './names.ts';
+import { dns1123Subdomain } from './names.ts';
 import { immutable, sameJson } from './object-meta.ts';
 import { repeatFinder } from '../repeat-finder.ts';
 
@@ -57,7 +57,8 @@ export function validateCertificateRequest(request: CertificateSigningRequest): 
   return [...errors, ...validateConditions(request)];
 }
 
-function validateSignerName(name: string, at: string): FieldError[] {
+/** A signer's name: a domain, a slash and a path. */
+export function validateSignerName(name: string, at: string): FieldError[] {
   if (name === '') return [required(at)];
   const slash = name.indexOf('/');
   if (slash < 0)
@@ -68,7 +69,7 @@ function validateSignerName(name: string, at: string): FieldError[] {
   if (!domain.includes('.'))
     errors.push(invalid(at, domain, 'should be a domain with at least two segments separated by dots'));
   for (const part of name.slice(slash + 1).split('.'))
-    errors.push(...dns1123Label(part).map((why) => invalid(at, name, `validating label "${part}": ${why}`)));
+    errors.push(...dns1123Subdomain(part).map((why) => invalid(at, name, `validating label "${part}": ${why}`)));
   if (name.length > SIGNER_CHARACTERS_MAX)
     errors.push(invalid(at, name, `must be no more than ${SIGNER_CHARACTERS_MAX} characters`));
   return errors;

@@ -1,5 +1,5 @@
 import { forbiddenField, invalid, required, type FieldError } from '../field-error.ts';
-import type { ResourceSlice } from '../objects.ts';
+import type { DeviceTaint, DeviceTaintRule, ResourceSlice } from '../objects.ts';
 import { atMost, each, needed, notLonger, oneOf, unique, wellFormed, when } from './checks.ts';
 import { dns1123Label, dns1123Subdomain, labelValue, qualifiedName } from './names.ts';
 import { notNegative } from './numbers.ts';
@@ -21,7 +21,7 @@ export function validateResourceSlice({ spec }: ResourceSlice): FieldError[] {
   const { driver, pool, devices, sharedCounters } = spec;
   return [
     ...validateDriverName('spec.driver', driver),
-    ...needed('spec.pool.name', pool.name, (name) => name.split('/', 253).flatMap((part) => dns1123Subdomain(part))),
+    ...needed('spec.pool.name', pool.name, poolName),
     ...when(pool.resourceSliceCount <= 0, () =>
       invalid('spec.pool.resourceSliceCount', pool.resourceSliceCount, 'must be greater than zero'),
     ),
@@ -64,6 +64,32 @@ export function validateResourceSliceUpdate(now: ResourceSlice, old: ResourceSli
   ];
 }
 
+/** A DeviceTaintRule's spec. */
+export function validateDeviceTaintRule({ spec }: DeviceTaintRule): FieldError[] {
+  const { driver, pool, device } = spec.deviceSelector ?? {};
+  const at = 'spec.deviceSelector';
+  return [
+    ...(driver === undefined ? [] : validateDriverName(`${at}.driver`, driver)),
+    ...wellFormed(`${at}.pool`, pool, poolName),
+    ...wellFormed(`${at}.device`, device, dns1123Label),
+    ...validateTaint(spec.taint, 'spec.taint'),
+  ];
+}
+
+function poolName(name: string): string[] {
+  return name.length > 253
+    ? ['must be no more than 253 characters']
+    : name.split('/').flatMap((part) => dns1123Subdomain(part));
+}
+
+function validateTaint({ key, value, effect }: DeviceTaint, at: string): FieldError[] {
+  return [
+    ...wellFormed(`${at}.key`, key, qualifiedName),
+    ...wellFormed(`${at}.value`, value, labelValue),
+    ...oneOf(`${at}.effect`, effect, DEVICE_EFFECTS),
+  ];
+}
+
 /** The name of an attribute or capacity: a C identifier, with or without a driver's name and a slash before it. */
 export function attributeName(name: string): string[] {
   const slash = name.indexOf('/');
@@ -97,11 +123,7 @@ function validateDevice(device: Device, hasOwnPlace: boolean, at: string): Field
         forbiddenField(`${at}.capacity[${name}].requestPolicy`, 'allowMultipleAllocations must be true'),
       ),
     ]),
-    ...each(`${at}.taints`, device.taints, ({ key, value, effect }, here) => [
-      ...wellFormed(`${here}.key`, key, qualifiedName),
-      ...wellFormed(`${here}.value`, value, labelValue),
-      ...oneOf(`${here}.effect`, effect, DEVICE_EFFECTS),
-    ]),
+    ...each(`${at}.taints`, device.taints, validateTaint),
     ...unique(
       `${at}.consumesCounters`,
       consumesCounters?.map(({ counterSet }) => counterSet),

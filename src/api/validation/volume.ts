@@ -9,8 +9,10 @@ import { validateDriverName, validateHostPath, validateNfs, validatePlugin } fro
 import { validateClaimSpec } from './persistent-volume-claim.ts';
 import { needed } from './checks.ts';
 import { validateTemplateMeta } from './object-meta.ts';
+import { validateBundleProjection, validateCertificateProjection } from './pod-certificate.ts';
 
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
+const CERTIFICATE_PATHS = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
 const MODE = 'must be a number between 0 and 0777 (octal), both inclusive';
 /** A projected token lives at least ten minutes and at most 2^32 seconds. */
 const TOKEN_SECONDS_MIN = 600;
@@ -164,7 +166,7 @@ function validateProjected(projected: NonNullable<Volume['projected']>, at: stri
 }
 
 function validateProjection(source: VolumeProjection, at: string): FieldError[] {
-  const { secret, configMap, downwardAPI, serviceAccountToken } = source;
+  const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } = source;
   const errors: FieldError[] = [];
   if (secret !== undefined) {
     if (!secret.name) errors.push(required(`${at}.secret.name`));
@@ -182,6 +184,20 @@ function validateProjection(source: VolumeProjection, at: string): FieldError[] 
     if (!path) errors.push(required(`${here}.path`));
     else errors.push(...validateFilePath(path, `${here}.path`));
   }
+  if (clusterTrustBundle !== undefined) {
+    const here = `${at}.clusterTrustBundle`;
+    errors.push(
+      ...validateBundleProjection(clusterTrustBundle, here),
+      ...needed(`${here}.path`, clusterTrustBundle.path),
+    );
+    errors.push(...validateFilePath(clusterTrustBundle.path, `${here}.path`));
+  }
+  if (podCertificate !== undefined) {
+    const here = `${at}.podCertificate`;
+    errors.push(...validateCertificateProjection(podCertificate, here));
+    for (const field of CERTIFICATE_PATHS)
+      errors.push(...validateFilePath(podCertificate[field] ?? '', `${here}.${field}`));
+  }
   return errors;
 }
 
@@ -193,11 +209,20 @@ export function validateTokenSeconds(seconds: number | undefined, at: string): F
 }
 
 /** Paths that a source writes, each with what upstream says of a double one: the source's name, or the path. */
-function filesOf({ secret, configMap, downwardAPI }: VolumeProjection): [string, string][] {
+function filesOf({
+  secret,
+  configMap,
+  downwardAPI,
+  clusterTrustBundle,
+  podCertificate,
+}: VolumeProjection): [string, string][] {
   const named = [secret, configMap].flatMap((source) =>
     (source?.items ?? []).map(({ path }): [string, string] => [path, source?.name ?? '']),
   );
-  return [...named, ...(downwardAPI?.items ?? []).map(({ path }): [string, string] => [path, path])].filter(
-    ([path]) => path !== '',
-  );
+  const plain = [
+    ...(downwardAPI?.items ?? []).map(({ path }) => path),
+    clusterTrustBundle?.path ?? '',
+    ...CERTIFICATE_PATHS.map((field) => podCertificate?.[field] ?? ''),
+  ];
+  return [...named, ...plain.map((path): [string, string] => [path, path])].filter(([path]) => path !== '');
 }

@@ -1,5 +1,11 @@
 import { errorText } from '../../api/error-text.ts';
-import type { CertificateSigningRequest } from '../../api/objects.ts';
+import { forbiddenField, invalidObject } from '../../api/field-error.ts';
+import type {
+  CertificateSigningRequest,
+  ClusterTrustBundle,
+  PodCertificateRequest,
+  UnknownObject,
+} from '../../api/objects.ts';
 import { forbidden } from '../../api/status.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
 import { readSigningRequest } from '../../pki/pki.ts';
@@ -49,6 +55,44 @@ export function certificateSigning(authorizer: Authorizer): AdmissionPlugin {
         attributes.name,
         `user not permitted to sign requests with signerName "${old.spec.signerName}"`,
       );
+    },
+  };
+}
+
+/** Answering a pod's request takes the right to `sign` for its signer. */
+export function podCertificateSigning(authorizer: Authorizer): AdmissionPlugin {
+  return {
+    name: 'PodCertificateSigning',
+    handles: (operation, { group, plural }, subresource) =>
+      operation === 'UPDATE' && subresource === 'status' && group === GROUP && plural === 'podcertificaterequests',
+    async validate(attributes, signal) {
+      const { spec, status } = attributes.oldObject as unknown as PodCertificateRequest;
+      if (sameJson(attributes.object?.['status'] ?? {}, status ?? {})) return;
+      if (await maySign('sign', spec.signerName, authorizer, attributes, signal)) return;
+      const why = `User "${attributes.user.name}" is not permitted to "sign" for signer "${spec.signerName}"`;
+      throw invalidObject(`PodCertificateRequest.${GROUP}`, attributes.name, [forbiddenField('spec.signerName', why)]);
+    },
+  };
+}
+
+/** Writing a signer's trust bundle takes the right to `attest` for it (plugin/pkg/admission/certificates/ctbattest). */
+export function trustBundleAttest(authorizer: Authorizer): AdmissionPlugin {
+  // Labels count, since volumes select by them. Owners and finalizers are the garbage collector's.
+  const content = (bundle: UnknownObject | null): object => ({
+    spec: bundle?.['spec'] ?? {},
+    labels: bundle?.metadata?.labels ?? {},
+    annotations: bundle?.metadata?.annotations ?? {},
+  });
+  return {
+    name: 'ClusterTrustBundleAttest',
+    handles: (operation, { group, plural }) =>
+      (operation === 'CREATE' || operation === 'UPDATE') && group === GROUP && plural === 'clustertrustbundles',
+    async validate(attributes, signal) {
+      const { signerName } = (attributes.object as unknown as ClusterTrustBundle).spec;
+      if (signerName === undefined || sameJson(content(attributes.object), content(attributes.oldObject))) return;
+      if (await maySign('attest', signerName, authorizer, attributes, signal)) return;
+      const why = `user not permitted to attest for signerName "${signerName}"`;
+      throw forbidden(`clustertrustbundles.${GROUP}`, attributes.name, why);
     },
   };
 }

@@ -1,7 +1,13 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Authorization } from '../authorization/create-authorizer.ts';
 import { AdmissionChain } from './admission.ts';
-import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
+import {
+  certificateApproval,
+  certificateSigning,
+  certificateSubjectRestriction,
+  podCertificateSigning,
+  trustBundleAttest,
+} from './certificates.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultTolerationSeconds, type TolerationDefaults } from './default-toleration-seconds.ts';
 import { identityMap } from './identity-map.ts';
@@ -53,6 +59,8 @@ export function createAdmission(options: AdmissionOptions): AdmissionChain {
     runtimeClass,
     certificateApproval(authorizer),
     certificateSigning(authorizer),
+    podCertificateSigning(authorizer),
+    trustBundleAttest(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass,
     identityMap(authorizer),

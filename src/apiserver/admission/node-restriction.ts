@@ -10,6 +10,7 @@ import { referencesOf } from '../../api/pod-references.ts';
 import type { AdmissionAttributes, AdmissionPlugin } from './admission.ts';
 import { whyNotMirrorChange } from './restrict-mirror.ts';
 import { restrictNode } from './restrict-node.ts';
+import { whyNotPodCertificate } from './restrict-pod-certificate.ts';
 import { needsTokenFor } from './token-audiences.ts';
 
 const MIRROR = 'kubernetes.io/config.mirror';
@@ -21,6 +22,7 @@ export function nodeRestriction(authorizer: Authorizer): AdmissionPlugin {
     name: 'NodeRestriction',
     handles: (_operation, { group, plural }) =>
       (group === '' && CORE_KINDS.has(plural)) ||
+      (group === 'certificates.k8s.io' && plural === 'podcertificaterequests') ||
       (group === 'coordination.k8s.io' && plural === 'leases') ||
       (group === 'storage.k8s.io' && plural === 'csinodes') ||
       (group === 'discovery.k8s.io' && plural === 'endpointslices'),
@@ -37,6 +39,18 @@ export function nodeRestriction(authorizer: Authorizer): AdmissionPlugin {
             const { result } = await authorizer.authorize(tokenRequestFor(audience, attributes), signal);
             return result === 'allow';
           });
+        case 'podcertificaterequests': {
+          const why = await whyNotPodCertificate(attributes, node, async (signerName, name) => {
+            const verb = 'request-serviceaccounts-podcertificate-signer';
+            const asked = tokenRequestFor(signerName.replaceAll('/', ':'), attributes);
+            const { result } = await authorizer.authorize(
+              { ...asked, verb, name, group: attributes.kind.group },
+              signal,
+            );
+            return result === 'allow';
+          });
+          return why === undefined ? undefined : refuse(attributes, why);
+        }
         case 'persistentvolumes':
           return restrictVolume(attributes, node);
         case 'leases':
@@ -116,6 +130,9 @@ async function restrictMirror(attributes: AdmissionAttributes, node: string): Pr
     const [resource = ''] = reference.split('/');
     refuse(attributes, `node "${node}" can not create pods that reference ${resource}`);
   }
+  const sources = (pod.spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
+  if (sources.some(({ clusterTrustBundle, podCertificate }) => (clusterTrustBundle ?? podCertificate) !== undefined))
+    refuse(attributes, `node "${node}" can not create pods that reference clustertrustbundles or podcertificates`);
 }
 
 function restrictStatus(attributes: AdmissionAttributes, node: string): void {

@@ -21,6 +21,7 @@ const NODE_RULES: readonly PolicyRule[] = [
     apiGroups: ['certificates.k8s.io'],
     resources: ['certificatesigningrequests'],
   },
+  { verbs: ['get', 'list', 'watch'], apiGroups: ['certificates.k8s.io'], resources: ['clustertrustbundles'] },
   { verbs: ['get', 'list', 'watch'], apiGroups: ['node.k8s.io'], resources: ['runtimeclasses'] },
   { verbs: ['get', 'list', 'watch'], apiGroups: ['storage.k8s.io'], resources: ['csidrivers'] },
   { verbs: ['get'], apiGroups: ['storage.k8s.io'], resources: ['volumeattachments'] },
@@ -88,6 +89,8 @@ function decide(request: AuthorizationAttributes, graph: NodeGraph): Decision {
       return request.verb === 'get'
         ? readNamed(request, node, graph)
         : none('can only get individual resources of this type');
+    if (request.group === 'certificates.k8s.io' && request.resource === 'podcertificaterequests')
+      return ownCertificateRequests(request, node);
     if (request.group === 'coordination.k8s.io' && request.resource === 'leases') return ownLease(request, node);
     if (request.group === 'storage.k8s.io' && request.resource === 'csinodes') return ownCsiNode(request, node);
   }
@@ -177,6 +180,16 @@ function ownPods(request: AuthorizationAttributes, node: string, graph: NodeGrap
     default:
       return none('');
   }
+}
+
+/** NodeRestriction looks at what a node creates. */
+function ownCertificateRequests(request: AuthorizationAttributes, node: string): Decision {
+  const { verb, subresource } = request;
+  if (subresource !== '') return none('nodes may not access the status subresource of PodCertificateRequests');
+  if (verb === 'create') return ALLOW;
+  return (verb === 'list' || verb === 'watch') && selectedName(request, 'spec.nodeName') === node
+    ? ALLOW
+    : none('can only list/watch podcertificaterequests with nodeName field selector');
 }
 
 function ownLease(request: AuthorizationAttributes, node: string): Decision {

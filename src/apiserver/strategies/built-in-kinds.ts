@@ -9,9 +9,16 @@ import type { Catalogue, Conversion, ServedKind } from '../registry/served-kind.
 import type { Strategy } from '../registry/strategy.ts';
 
 /** By group version and plural: kinds whose objects are stored in the form of another version. */
-const CONVERSIONS: ReadonlyMap<string, Conversion> = new Map([
+const CONVERSIONS: ReadonlyMap<string, Conversion> = new Map<string, Conversion>([
   ['autoscaling/v1/horizontalpodautoscalers', autoscalerConversion],
   ['events.k8s.io/v1/events', eventConversion],
+  [
+    'storagemigration.k8s.io/v1/storageversionmigrations',
+    {
+      fromStored: (object) => ({ ...object, apiVersion: 'storagemigration.k8s.io/v1' }),
+      toStored: (object) => ({ ...object, apiVersion: 'storagemigration.k8s.io/v1beta1' }),
+    },
+  ],
 ]);
 
 const ENDPOINTS_DEPRECATED = 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice';

@@ -1,6 +1,7 @@
 import { forbiddenField, invalidObject } from '../../api/field-error.ts';
 import type {
   DeviceClass,
+  DeviceTaintRule,
   Namespace,
   ResourceClaim,
   ResourceClaimTemplate,
@@ -15,8 +16,14 @@ import {
 } from '../../api/validation/devices.ts';
 import { immutable, validateTemplateMeta } from '../../api/validation/object-meta.ts';
 import type { Strategy, StrategyContext } from '../registry/strategy.ts';
-import { validateResourceSlice, validateResourceSliceUpdate } from '../../api/validation/resource-slice.ts';
+import {
+  validateDeviceTaintRule,
+  validateResourceSlice,
+  validateResourceSliceUpdate,
+} from '../../api/validation/resource-slice.ts';
 import { rfc3339 } from '../../api/time.ts';
+import { atMost } from '../../api/validation/checks.ts';
+import { validateStatusConditions } from '../../api/validation/conditions.ts';
 
 const ADMIN_ACCESS = 'resource.kubernetes.io/admin-access';
 
@@ -75,6 +82,30 @@ export const resourceSliceStrategy: Strategy = {
   validate: (object) => validateResourceSlice(object as unknown as ResourceSlice),
   validateUpdate: (object, old) =>
     validateResourceSliceUpdate(object as unknown as ResourceSlice, old as unknown as ResourceSlice),
+};
+
+/** DeviceTaintRules. Tolerations count from `timeAdded`, so a new effect gets a new time. */
+export const deviceTaintRuleStrategy: Strategy = {
+  allowUnconditionalUpdate: false,
+  prepareForCreate(object, { nowMs }) {
+    (object as unknown as DeviceTaintRule).spec.taint.timeAdded ??= rfc3339(nowMs);
+  },
+  prepareForUpdate(object, old, { nowMs }) {
+    const { taint } = (object as unknown as DeviceTaintRule).spec;
+    const before = (old as unknown as DeviceTaintRule).spec.taint;
+    taint.timeAdded ??= before.timeAdded ?? rfc3339(nowMs);
+    if (taint.effect !== before.effect && taint.timeAdded === before.timeAdded) taint.timeAdded = rfc3339(nowMs);
+  },
+  validate: (object) => validateDeviceTaintRule(object as unknown as DeviceTaintRule),
+  subresources: {
+    status: {
+      type: 'update',
+      validateUpdate(object) {
+        const conditions = (object as unknown as DeviceTaintRule).status?.conditions;
+        return [...validateStatusConditions(conditions), ...atMost('status.conditions', conditions, 8)];
+      },
+    },
+  },
 };
 
 function dateTaints(object: UnknownObject, { nowMs }: StrategyContext): void {

@@ -26,6 +26,7 @@ import {
 } from './core-strategies.ts';
 import {
   deviceClassStrategy,
+  deviceTaintRuleStrategy,
   resourceClaimStrategy,
   resourceClaimTemplateStrategy,
   resourceSliceStrategy,
@@ -38,6 +39,7 @@ import {
   networkPolicyStrategy,
   serviceCidrStrategy,
 } from './networking-strategies.ts';
+import { podCertificateStrategy } from './pod-certificate-strategy.ts';
 import { podStrategy } from './pod-strategy.ts';
 import {
   autoscalerStrategy,
@@ -60,6 +62,7 @@ import type { ServiceAllocators } from './service-allocation.ts';
 import { serviceStrategy } from './service-strategy.ts';
 import { claimStrategy, persistentVolumeStrategy, storageClassStrategy, CSI_STRATEGIES } from './storage-strategies.ts';
 import { tokenSubresource } from './token-request.ts';
+import { trustBundleStrategy } from './trust-bundle-strategy.ts';
 import {
   controllerRevisionStrategy,
   daemonSetStrategy,
@@ -119,6 +122,8 @@ export function createStrategies(parts: StrategyParts): ReadonlyMap<string, Stra
     ['apiservices.apiregistration.k8s.io', apiServiceStrategy],
     ['horizontalpodautoscalers.autoscaling', autoscalerStrategy],
     ['certificatesigningrequests.certificates.k8s.io', certificateRequestStrategy],
+    ['clustertrustbundles.certificates.k8s.io', trustBundleStrategy],
+    ['podcertificaterequests.certificates.k8s.io', podCertificateStrategy],
     ['customresourcedefinitions.apiextensions.k8s.io', definitionStrategy],
     ['leases.coordination.k8s.io', leaseStrategy],
     ['endpointslices.discovery.k8s.io', endpointSliceStrategy],
@@ -135,6 +140,7 @@ export function createStrategies(parts: StrategyParts): ReadonlyMap<string, Stra
     ['runtimeclasses.node.k8s.io', runtimeClassStrategy],
     ['poddisruptionbudgets.policy', disruptionBudgetStrategy],
     ['deviceclasses.resource.k8s.io', deviceClassStrategy],
+    ['devicetaintrules.resource.k8s.io', deviceTaintRuleStrategy],
     ['resourceclaims.resource.k8s.io', resourceClaimStrategy],
     ['resourceclaimtemplates.resource.k8s.io', resourceClaimTemplateStrategy],
     ['resourceslices.resource.k8s.io', resourceSliceStrategy],

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isConditionTrue } from '../../api/condition.ts';
 import { errorText } from '../../api/error-text.ts';
 import { parseLabelSelector } from '../../api/label-selector-parser.ts';
 import type { HorizontalPodAutoscaler, HorizontalPodAutoscalerStatus, MetricStatus, Pod } from '../../api/objects.ts';
@@ -155,6 +156,10 @@ class AutoscalerSync {
       'SucceededRescale',
       `the HPA controller was able to update the target scale to ${wanted.replicas}`,
     );
+    if (wanted.replicas === 0)
+      note(draft, 'ScaledToZero', 'True', 'ScaledToZero', 'the HPA controller scaled the workload to zero');
+    else if (isConditionTrue(autoscaler, 'ScaledToZero'))
+      note(draft, 'ScaledToZero', 'False', 'NotScaledToZero', 'the HPA controller did not scale the workload to zero');
     this.own.record(
       autoscaler,
       'Normal',
@@ -177,7 +182,8 @@ class AutoscalerSync {
     const current = scale.spec?.replicas ?? 0;
     const { minReplicas = 1 } = autoscaler.spec ?? {};
     const maxReplicas = autoscaler.spec?.maxReplicas ?? 1;
-    if (current === 0) {
+    // A workload that somebody else has scaled to zero is meant to rest.
+    if (current === 0 && !isConditionTrue(autoscaler, 'ScaledToZero')) {
       note(
         draft,
         'ScalingActive',
@@ -304,6 +310,7 @@ class AutoscalerSync {
       ...news,
       currentMetrics: draft.metrics,
       conditions: [...noted, ...kept],
+      observedGeneration: autoscaler.metadata?.generation ?? 0,
     };
     if (!isDeepStrictEqual(autoscaler.status, status)) await this.own.writeStatus(autoscaler, status, signal);
   }

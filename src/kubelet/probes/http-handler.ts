@@ -1,6 +1,7 @@
 import { allContainers } from '../pod-identity.ts';
 import { httpGet, portNumber } from './http-get.ts';
 import type { HttpHook } from './prober.ts';
+import { KUBERNETES_MINOR } from '../../api/version.ts';
 
 /** Upstream's kubelet gives HTTP hooks this long to answer; the pod's grace period ends them sooner. */
 const HOOK_TIMEOUT_MS = 30_000;
@@ -13,7 +14,7 @@ export const runHttpHandler: HttpHook = async (handler, { podIp, pod, container 
     host: podIp,
     port: portNumber(handler.port, spec),
     action: handler,
-    userAgent: 'kube-lifecycle/1.36',
+    userAgent: `kube-lifecycle/1.${KUBERNETES_MINOR}`,
     timeoutMs: HOOK_TIMEOUT_MS,
   };
   const { status, body } = await httpGet(target, signal);

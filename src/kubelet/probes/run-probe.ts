@@ -5,6 +5,7 @@ import type { Container, Probe } from '../../api/objects.ts';
 import { checkGrpcHealth } from './grpc-health.ts';
 import { ANSWER_BYTES_MAX, httpGet, portNumber } from './http-get.ts';
 import type { ProbeHost } from './prober.ts';
+import { KUBERNETES_MINOR } from '../../api/version.ts';
 
 /** What one try found. `error`: it could not be asked at all; counts as a failure once the retries are used up. */
 export interface ProbeOutcome {
@@ -19,7 +20,7 @@ export interface ProbeTarget {
   readonly podIp: string;
 }
 
-const USER_AGENT = 'kube-probe/1.36';
+const USER_AGENT = `kube-probe/1.${KUBERNETES_MINOR}`;
 const SUCCESS: ProbeOutcome = { outcome: 'success', output: '' };
 
 /** Tries once what the probe asks for. Never throws but when aborted. */

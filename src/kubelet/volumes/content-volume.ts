@@ -3,10 +3,9 @@ import { join } from 'node:path';
 import type { Pod, Volume } from '../../api/objects.ts';
 import { mountsBelow, mountTmpfs } from '../../host/mount.ts';
 import { writeAtomically } from './atomic-writer.ts';
-import { payloadOf } from './projected-sources.ts';
+import { payloadOf, type Sources } from './projected-sources.ts';
 import { removeVolumeDirectory, volumeDirectory } from './volume-directory.ts';
-import type { ServiceAccountTokens } from './service-account-tokens.ts';
-import type { MountedVolume, VolumeHost, VolumePlugin } from './volume-plugin.ts';
+import type { MountedVolume, VolumePlugin } from './volume-plugin.ts';
 
 /** A volume whose files come from the API: ConfigMap, Secret, downward API, projected. */
 interface ContentKind {
@@ -23,14 +22,15 @@ const KINDS: readonly ContentKind[] = [
   { name: 'kubernetes.io/projected', field: 'projected', inMemory: true },
 ];
 
-/** The four plugins; they share the tokens that they were given. */
-export function contentPlugins(host: VolumeHost, tokens: ServiceAccountTokens): readonly VolumePlugin[] {
-  return KINDS.map((kind) => contentPlugin(kind, host, tokens));
+/** The four plugins; they share their sources. */
+export function contentPlugins(sources: Sources): readonly VolumePlugin[] {
+  return KINDS.map((kind) => contentPlugin(kind, sources));
 }
 
-function contentPlugin(kind: ContentKind, host: VolumeHost, tokens: ServiceAccountTokens): VolumePlugin {
+function contentPlugin(kind: ContentKind, sources: Sources): VolumePlugin {
+  const { host } = sources;
   const write = async (pod: Pod, volume: Volume, path: string, signal: AbortSignal): Promise<void> => {
-    const payload = await payloadOf({ host, tokens }, pod, volume, signal);
+    const payload = await payloadOf(sources, pod, volume, signal);
     signal.throwIfAborted(); // the pod may be on its way out: what is written now would stay
     const now = new Date(host.clock.nowMs());
     const { fsGroup } = pod.spec?.securityContext ?? {};

@@ -17,7 +17,9 @@ import { iscsiPlugin } from './iscsi.ts';
 import { claimedHostPathPlugin, localVolumePlugin } from './local-volume.ts';
 import { mirroredVolumePlugin } from './mirrored-volume.ts';
 import { nfsPlugin } from './nfs.ts';
+import { PodCertificates } from './pod-certificates.ts';
 import { ServiceAccountTokens } from './service-account-tokens.ts';
+import { TrustBundles } from './trust-bundles.ts';
 import {
   removeEmptyVolumesDirectory,
   removeVolumeDirectory,
@@ -34,6 +36,8 @@ type Mounted = ReadonlyMap<string, MountedVolume>;
 /** The volumes of all pods on this board. A kind of volume is a plugin in the list below. */
 export function createPodVolumes(host: VolumeHost): PodVolumes {
   const tokens = new ServiceAccountTokens(host);
+  const bundles = new TrustBundles(host);
+  const certificates = new PodCertificates(host);
   const nfs = nfsPlugin(host);
   const usage = new ClaimUsageReader(host);
   const drivers = new CsiDrivers(host);
@@ -51,7 +55,7 @@ export function createPodVolumes(host: VolumeHost): PodVolumes {
     emptyDirPlugin(host),
     hostPathPlugin,
     imagePlugin(host),
-    ...contentPlugins(host, tokens),
+    ...contentPlugins({ host, tokens, bundles, certificates }),
     nfs,
     iscsi,
     csi,
@@ -112,7 +116,7 @@ export function createPodVolumes(host: VolumeHost): PodVolumes {
     setupPod,
     async teardownPod(podUid, signal) {
       await take(podUid);
-      tokens.forget(podUid);
+      for (const source of [tokens, bundles, certificates]) source.forget(podUid);
       const paths = await volumeDirectoriesOf(host.rootDir, podUid);
       // Parts of volumes that containers got lie over the volumes themselves.
       const isOurs = (path: string): boolean => byFolder.has(basename(dirname(path)));
@@ -128,7 +132,7 @@ export function createPodVolumes(host: VolumeHost): PodVolumes {
     },
     claimUsage: async () => usage.read((podUid) => given.get(podUid) ?? new Map<string, MountedVolume>()),
     async run(signal) {
-      await runTogether([{ run: refreshAll }, drivers], signal);
+      await runTogether([{ run: refreshAll }, drivers], signal).finally(() => bundles.close());
     },
   };
 

@@ -1,26 +1,26 @@
 import type { Pod, Volume, VolumeProjection } from '../../api/objects.ts';
-import { isReason, StatusError } from '../../api/status.ts';
+import { isReason } from '../../api/status.ts';
 import type { Payload, VolumeFile } from './atomic-writer.ts';
 import { configMapPayload, secretPayload } from './payload.ts';
+import type { PodCertificates } from './pod-certificates.ts';
 import type { ServiceAccountTokens } from './service-account-tokens.ts';
+import type { TrustBundles } from './trust-bundles.ts';
 import type { DownwardItem, VolumeHost } from './volume-plugin.ts';
 
 const DEFAULT_MODE = 0o644;
 
-interface Sources {
+/** The places that a volume's content comes from. */
+export interface Sources {
   readonly host: VolumeHost;
   readonly tokens: ServiceAccountTokens;
+  readonly bundles: TrustBundles;
+  readonly certificates: PodCertificates;
 }
 
 /** What a pod's configMap, secret, downwardAPI or projected volume must hold now. */
-export async function payloadOf(
-  { host, tokens }: Sources,
-  pod: Pod,
-  volume: Volume,
-  signal: AbortSignal,
-): Promise<Payload> {
+export async function payloadOf(sources: Sources, pod: Pod, volume: Volume, signal: AbortSignal): Promise<Payload> {
   const { configMap, secret, downwardAPI, projected } = volume;
-  const context = { host, tokens, pod, signal };
+  const context = { ...sources, pod, signal };
   if (configMap !== undefined) return fromConfigMap(context, configMap, configMap.defaultMode ?? DEFAULT_MODE);
   if (secret !== undefined) {
     const { secretName, items, optional } = secret;
@@ -34,8 +34,9 @@ export async function payloadOf(
   if (downwardAPI !== undefined)
     return fromDownward(context, downwardAPI.items ?? [], downwardAPI.defaultMode ?? DEFAULT_MODE);
   const files = new Map<string, VolumeFile>();
-  for (const source of projected?.sources ?? [])
-    for (const [path, file] of await fromProjection(context, source, projected?.defaultMode ?? DEFAULT_MODE))
+  const mode = projected?.defaultMode ?? DEFAULT_MODE;
+  for (const [i, source] of (projected?.sources ?? []).entries())
+    for (const [path, file] of await fromProjection(context, source, mode, `${volume.name}/${i}`))
       files.set(path, file);
   return files;
 }
@@ -45,15 +46,29 @@ interface Context extends Sources {
   readonly signal: AbortSignal;
 }
 
-async function fromProjection(context: Context, source: VolumeProjection, defaultMode: number): Promise<Payload> {
+async function fromProjection(
+  context: Context,
+  source: VolumeProjection,
+  defaultMode: number,
+  place: string,
+): Promise<Payload> {
   if (source.configMap !== undefined) return fromConfigMap(context, source.configMap, defaultMode);
   if (source.secret !== undefined) return fromSecret(context, source.secret, defaultMode);
   if (source.downwardAPI !== undefined) return fromDownward(context, source.downwardAPI.items ?? [], defaultMode);
   if (source.serviceAccountToken !== undefined) return fromToken(context, source.serviceAccountToken, defaultMode);
-  throw new StatusError(
-    'BadRequest',
-    `a projected source of the kind ${Object.keys(source).join(', ')} is not supported`,
-  );
+  const { pod, bundles, certificates, signal } = context;
+  const file = (text: string): VolumeFile => credentialFile(pod, text, defaultMode);
+  const { clusterTrustBundle: bundle, podCertificate: certificate } = source;
+  if (bundle !== undefined)
+    return new Map([[bundle.path, file(await bundles.get(pod.metadata?.uid ?? '', bundle, signal))]]);
+  if (certificate === undefined) return new Map();
+  const { keyPem, chainPem } = await certificates.get(pod, place, certificate, signal);
+  const texts = [
+    [certificate.credentialBundlePath, keyPem + chainPem],
+    [certificate.keyPath, keyPem],
+    [certificate.certificateChainPath, chainPem],
+  ] as const;
+  return new Map(texts.flatMap(([path, text]) => (path ? [[path, file(text)]] : [])));
 }
 
 interface Named {
@@ -100,18 +115,18 @@ async function fromToken(
   defaultMode: number,
 ): Promise<Payload> {
   const token = await tokens.get(pod, source, signal);
-  return new Map([[source.path, tokenFile(pod, token, defaultMode)]]);
+  return new Map([[source.path, credentialFile(pod, token, defaultMode)]]);
 }
 
 /**
- * A token belongs to the user whom all containers run as, else to root, and the fsGroup may read it
+ * A token, key or certificate belongs to the user whom all containers run as, else to root, and the fsGroup may read it
  * (KEP-1205; upstream's projected volume).
  */
-function tokenFile(pod: Pod, token: string, defaultMode: number): VolumeFile {
+function credentialFile(pod: Pod, text: string, defaultMode: number): VolumeFile {
   const uid = commonUser(pod);
   const isRestricted = uid !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
   const mode = isRestricted ? 0o600 : defaultMode;
-  return { content: Buffer.from(token, 'utf8'), mode, ...(uid === undefined ? {} : { uid }) };
+  return { content: Buffer.from(text, 'utf8'), mode, ...(uid === undefined ? {} : { uid }) };
 }
 
 function commonUser(pod: Pod): number | undefined {

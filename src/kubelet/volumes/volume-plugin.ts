@@ -74,6 +74,8 @@ export interface VolumeHost {
   ensureImage(pod: Pod, image: NonNullable<Volume['image']>, signal: AbortSignal): Promise<string>;
   /** Takes the drivers of devices, which register in the same folder as those of storage. */
   readonly deviceDrivers?: Pick<DeviceDrivers, 'add' | 'drop'>;
+  /** Records a Warning Event about the pod. */
+  warn(pod: Pod, reason: string, message: string): void;
   /** Pods that run here, as the API has them now: what `run` refreshes. */
   pods(): readonly Pod[];
   /** The value of a downward API item, as env has it (fieldRef, resourceFieldRef with its divisor). */

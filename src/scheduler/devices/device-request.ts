@@ -1,6 +1,7 @@
 import type { Device, DeviceClass, DeviceSubRequest, ResourceClaim } from '../../api/objects.ts';
 import type { Candidate, Pool } from './device-pools.ts';
 import { selectsDevice } from '../../api/cel/device-selector.ts';
+import { toleratesDeviceTaint } from '../../api/device-taints.ts';
 
 type Claim = ResourceClaim['spec'];
 type Request = NonNullable<NonNullable<Claim['devices']>['requests']>[number];
@@ -78,10 +79,5 @@ function isUsual({ consumesCounters = [], bindingConditions = [] }: Device): boo
 
 function isTolerated(taint: Taint, tolerations: readonly Toleration[]): boolean {
   if (taint.effect !== 'NoSchedule' && taint.effect !== 'NoExecute') return true;
-  return tolerations.some(
-    ({ key = '', operator = 'Equal', value = '', effect = taint.effect }) =>
-      effect === taint.effect &&
-      (key === '' ? operator === 'Exists' : key === taint.key) &&
-      (operator === 'Exists' || value === (taint.value ?? '')),
-  );
+  return tolerations.some((one) => toleratesDeviceTaint(one, taint));
 }

@@ -21,14 +21,21 @@ function driversOf(view: VolumeView, { pod, namespace }: PodInfo): ReadonlyMap<s
   return found;
 }
 
-/** Keeps to how many volumes a CSI driver can attach to a node. */
+/** Keeps to how many volumes a CSI driver can attach to a node, and to nodes that have a driver which asks for that. */
 export const createNodeVolumeLimits: PluginFactory = (_args, { volumes: view }): Plugin => ({
   name: 'NodeVolumeLimits',
   followsStorage: true,
   preFilter: ({ pod }) => (claimNamesOf(pod.pod).size === 0 ? 'skip' : undefined),
   filter({ pod }, node) {
+    const installed = view.csiNodes.get('', node.name)?.spec.drivers ?? [];
+    for (const driver of driversOf(view, pod).values())
+      if (
+        view.csiDrivers.get('', driver)?.spec.preventPodSchedulingIfMissing === true &&
+        !installed.some(({ name }) => name === driver)
+      )
+        return unschedulable(`${driver} CSI driver is not installed on the node`);
     const limits = new Map(
-      (view.csiNodes.get('', node.name)?.spec.drivers ?? []).flatMap(({ name, allocatable }): [string, number][] =>
+      installed.flatMap(({ name, allocatable }): [string, number][] =>
         allocatable?.count === undefined ? [] : [[name, allocatable.count]],
       ),
     );

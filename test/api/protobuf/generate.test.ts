@@ -90,7 +90,7 @@ void t.test(
   },
 );
 
-// Both were made of Kubernetes 1.36: a field that only one of them has means that one was read wrongly.
+// Both describe one version of Kubernetes: a field that only one of them has means that one was read wrongly.
 void t.test('field-numbers.json numbers the fields that the definitions have, and no others', (t) => {
   const read = (path: string): unknown =>
     JSON.parse(readFileSync(new URL(`../../../src/api/${path}`, import.meta.url), 'utf8'));

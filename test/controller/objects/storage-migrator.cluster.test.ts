@@ -45,6 +45,16 @@ void t.test('a migration has all objects stored in the new version, so that the 
   await kubectl('wait', ...succeeded);
   t.equal(await stored(), '["v2"]');
   t.not(await version(), before, 'it was written');
+  for (const served of ['v1', 'v1beta1'])
+    t.equal(
+      await kubectl(
+        'get',
+        `storageversionmigrations.${served}.storagemigration.k8s.io`,
+        'doors',
+        '-o=jsonpath={.apiVersion}',
+      ),
+      `storagemigration.k8s.io/${served}`,
+    );
   await t.rejects(
     apply(migration('doors', { group: '', resource: 'pods' })),
     /spec: Invalid value: .*field is immutable/,

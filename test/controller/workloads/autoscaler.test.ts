@@ -35,6 +35,7 @@ function serveLoad({ client, clock }: FakeCluster, load: { replicas: number; cpu
       if (method === 'PUT') load.replicas = (body as { spec: { replicas: number } }).spec.replicas;
       return { spec: { replicas: load.replicas }, status: { replicas: load.replicas, selector: 'app=web' } };
     }
+    if (path.includes('external.metrics')) return { items: [{ value: `${load.cpuMilli}m` }] };
     if (load.cpuMilli === undefined) throw new Error('the server could not find the requested resource');
     const containers = [{ name: 'c', usage: { cpu: `${load.cpuMilli}m` } }];
     const timestamp = new Date(clock.nowMs()).toISOString();
@@ -81,6 +82,27 @@ void t.test('a HorizontalPodAutoscaler follows the load up at once, and down aft
   t.equal(load.replicas, 4);
   for (let second = 0; second < 120; second += 15) await clock.advance(15_000);
   t.equal(load.replicas, 1);
+});
+
+// KEP-2021
+void t.test('an autoscaler wakes the workload that it has scaled to zero, and no other', async (t) => {
+  const cluster = startCluster(t, [createAutoscalerController]);
+  const load = { replicas: 0, cpuMilli: 2000 };
+  serveLoad(cluster, load);
+  const external = { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '1' } } as const;
+  await cluster.client.create(
+    horizontalPodAutoscalers,
+    autoscaler({ minReplicas: 0, metrics: [{ type: 'External', external }] }),
+  );
+  const after = async (change: Partial<typeof load>): Promise<number> => {
+    Object.assign(load, change);
+    for (let second = 0; second < 360; second += 15) await cluster.clock.advance(15_000);
+    return load.replicas;
+  };
+  t.equal(await after({}), 0, 'its owner has stopped it');
+  t.equal(await after({ replicas: 1 }), 2);
+  t.equal(await after({ cpuMilli: 0 }), 0);
+  t.equal(await after({ cpuMilli: 3000 }), 3);
 });
 
 // KEP-853: policies per period, the widest of which decides unless said otherwise.

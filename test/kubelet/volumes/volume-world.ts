@@ -64,6 +64,7 @@ export async function openVolumeWorld(given?: string): Promise<VolumeWorld> {
         const expirationTimestamp = new Date(clock.nowMs() + lifeMs).toISOString();
         return { ...request, status: { token: `token-${tokenRequests.length}`, expirationTimestamp } };
       },
+      warn: () => undefined,
       pods: () => pods,
       downwardValue: (pod, { fieldRef }) => (fieldRef?.fieldPath === 'metadata.name' ? (pod.metadata?.name ?? '') : ''),
     },

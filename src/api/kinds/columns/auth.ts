@@ -1,6 +1,11 @@
-import type { CertificateSigningRequest, ClusterRoleBinding } from '../../objects.ts';
+import type {
+  CertificateSigningRequest,
+  ClusterRoleBinding,
+  ClusterTrustBundle,
+  PodCertificateRequest,
+} from '../../objects.ts';
 import type { Column } from '../kind.ts';
-import { AGE, column, NAME, wide } from './column.ts';
+import { AGE, column, formatLabels, NAME, wide } from './column.ts';
 import { humanDuration } from './human-duration.ts';
 
 function subjects({ subjects: all }: ClusterRoleBinding, wanted: string): string {
@@ -41,4 +46,25 @@ export const CERTIFICATE_SIGNING_REQUEST_COLUMNS: readonly Column[] = [
     spec.expirationSeconds === undefined ? '<none>' : humanDuration(spec.expirationSeconds * 1000),
   ),
   column<CertificateSigningRequest>('Condition', 'How far the request is.', condition),
+];
+
+export const TRUST_BUNDLE_COLUMNS: readonly Column[] = [
+  NAME,
+  column<ClusterTrustBundle>('SignerName', 'The signer that it is for.', ({ spec }) => spec.signerName ?? '<none>'),
+];
+
+export const POD_CERTIFICATE_COLUMNS: readonly Column[] = [
+  NAME,
+  column<PodCertificateRequest>('PodName', 'The pod that asks.', ({ spec }) => spec.podName),
+  column<PodCertificateRequest>('ServiceAccountName', "The pod's account.", ({ spec }) => spec.serviceAccountName),
+  column<PodCertificateRequest>('NodeName', "The pod's node.", ({ spec }) => spec.nodeName),
+  column<PodCertificateRequest>('SignerName', 'The signer that is to answer.', ({ spec }) => spec.signerName),
+  column<PodCertificateRequest>(
+    'State',
+    'Pending, Issued, Denied or Failed.',
+    ({ status }) => status?.conditions?.[0]?.type ?? 'Pending',
+  ),
+  wide<PodCertificateRequest>('UnverifiedUserAnnotations', "Wishes of the pod's author.", ({ spec }) =>
+    formatLabels(spec.unverifiedUserAnnotations),
+  ),
 ];

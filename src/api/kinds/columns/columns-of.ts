@@ -1,5 +1,10 @@
 import type { Column, Kind } from '../kind.ts';
-import { BINDING_COLUMNS, CERTIFICATE_SIGNING_REQUEST_COLUMNS } from './auth.ts';
+import {
+  BINDING_COLUMNS,
+  CERTIFICATE_SIGNING_REQUEST_COLUMNS,
+  POD_CERTIFICATE_COLUMNS,
+  TRUST_BUNDLE_COLUMNS,
+} from './auth.ts';
 import { AUTOSCALER_COLUMNS } from './autoscaler.ts';
 import { CRON_JOB_COLUMNS, JOB_COLUMNS } from './batch.ts';
 import { DEFAULT_COLUMNS } from './column.ts';
@@ -18,7 +23,13 @@ import {
   VOLUME_ATTACHMENT_COLUMNS,
   VOLUME_ATTRIBUTES_CLASS_COLUMNS,
 } from './csi.ts';
-import { NAME_AND_AGE, RESOURCE_CLAIM_COLUMNS, RESOURCE_SLICE_COLUMNS, RUNTIME_CLASS_COLUMNS } from './device.ts';
+import {
+  DEVICE_TAINT_RULE_COLUMNS,
+  NAME_AND_AGE,
+  RESOURCE_CLAIM_COLUMNS,
+  RESOURCE_SLICE_COLUMNS,
+  RUNTIME_CLASS_COLUMNS,
+} from './device.ts';
 import { EVENT_COLUMNS } from './event.ts';
 import {
   INGRESS_CLASS_COLUMNS,
@@ -36,6 +47,7 @@ import {
   MUTATING_POLICY_COLUMNS,
   POLICY_BINDING_COLUMNS,
   PRIORITY_LEVEL_COLUMNS,
+  STORAGE_MIGRATION_COLUMNS,
   VALIDATING_POLICY_COLUMNS,
   WEBHOOK_COLUMNS,
 } from './server.ts';
@@ -58,12 +70,14 @@ const COLUMNS: Readonly<Record<string, readonly Column[]>> = {
   CSIStorageCapacity: CSI_STORAGE_CAPACITY_COLUMNS,
   CertificateSigningRequest: CERTIFICATE_SIGNING_REQUEST_COLUMNS,
   ClusterRoleBinding: BINDING_COLUMNS,
+  ClusterTrustBundle: TRUST_BUNDLE_COLUMNS,
   ConfigMap: CONFIG_MAP_COLUMNS,
   ControllerRevision: CONTROLLER_REVISION_COLUMNS,
   CronJob: CRON_JOB_COLUMNS,
   DaemonSet: DAEMON_SET_COLUMNS,
   Deployment: DEPLOYMENT_COLUMNS,
   DeviceClass: NAME_AND_AGE,
+  DeviceTaintRule: DEVICE_TAINT_RULE_COLUMNS,
   EndpointSlice: ENDPOINT_SLICE_COLUMNS,
   Endpoints: ENDPOINTS_COLUMNS,
   Event: EVENT_COLUMNS,
@@ -83,6 +97,7 @@ const COLUMNS: Readonly<Record<string, readonly Column[]>> = {
   PersistentVolume: PERSISTENT_VOLUME_COLUMNS,
   PersistentVolumeClaim: PERSISTENT_VOLUME_CLAIM_COLUMNS,
   Pod: POD_COLUMNS,
+  PodCertificateRequest: POD_CERTIFICATE_COLUMNS,
   PodDisruptionBudget: DISRUPTION_BUDGET_COLUMNS,
   PodTemplate: POD_TEMPLATE_COLUMNS,
   PriorityClass: PRIORITY_CLASS_COLUMNS,
@@ -101,6 +116,7 @@ const COLUMNS: Readonly<Record<string, readonly Column[]>> = {
   ServiceCIDR: SERVICE_CIDR_COLUMNS,
   StatefulSet: STATEFUL_SET_COLUMNS,
   StorageClass: STORAGE_CLASS_COLUMNS,
+  StorageVersionMigration: STORAGE_MIGRATION_COLUMNS,
   ValidatingAdmissionPolicy: VALIDATING_POLICY_COLUMNS,
   ValidatingAdmissionPolicyBinding: POLICY_BINDING_COLUMNS,
   ValidatingWebhookConfiguration: WEBHOOK_COLUMNS,

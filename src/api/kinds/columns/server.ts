@@ -4,12 +4,13 @@ import type {
   FlowSchema,
   MutatingAdmissionPolicy,
   PriorityLevelConfiguration,
+  StorageVersionMigration,
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
   ValidatingWebhookConfiguration,
 } from '../../objects.ts';
-import type { Column } from '../kind.ts';
 import { AGE, column, formatLabelSelector, NAME } from './column.ts';
+import { type Column, qualifiedResource } from '../kind.ts';
 
 /** Kinds by which the API server itself is set up. */
 
@@ -132,4 +133,16 @@ export const PRIORITY_LEVEL_COLUMNS: readonly Column[] = [
     ({ spec }) => spec?.limited?.limitResponse?.queuing?.queueLengthLimit ?? NONE,
   ),
   AGE,
+];
+
+export const STORAGE_MIGRATION_COLUMNS: readonly Column[] = [
+  NAME,
+  column<StorageVersionMigration>('Resource', 'The resource to migrate.', ({ spec }) =>
+    qualifiedResource({ plural: spec?.resource?.resource ?? '', group: spec?.resource?.group ?? '' }),
+  ),
+  column<StorageVersionMigration>(
+    'Status',
+    'Running, Succeeded or Failed.',
+    ({ status }) => status?.conditions?.findLast((one) => one.status === 'True')?.type ?? 'Unknown',
+  ),
 ];

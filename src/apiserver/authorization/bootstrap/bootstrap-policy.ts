@@ -34,6 +34,7 @@ export const CLUSTER_ROLE_BINDINGS: readonly ClusterRoleBinding[] = [
   clusterBinding('system:volume-scheduler', [user('system:kube-scheduler')]),
   clusterBinding('system:node', []),
   clusterBinding('system:service-account-issuer-discovery', [group('system:serviceaccounts')]),
+  clusterBinding('system:cluster-trust-bundle-discovery', [group('system:serviceaccounts')]),
   ...CONTROLLER_BINDINGS,
   ...BRAMBLE_BINDINGS,
 ];

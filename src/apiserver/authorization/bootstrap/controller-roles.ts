@@ -91,6 +91,19 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
     allow('patch update', 'core', 'pods/status'),
     EVENTS,
   ],
+  'device-taint-eviction-controller': [
+    allow('delete get list watch', 'core', 'pods'),
+    allow('patch update', 'core', 'pods/status'),
+    allow('get list watch', 'resource.k8s.io', 'resourceclaims resourceslices deviceclasses devicetaintrules'),
+    allow('patch update', 'resource.k8s.io', 'devicetaintrules/status'),
+    EVENTS,
+  ],
+  podcertificaterequestcleaner: [allow('delete get list watch', CERTIFICATES, 'podcertificaterequests')],
+  'kube-apiserver-serving-clustertrustbundle-publisher': [
+    allow('attest', CERTIFICATES, 'signers', ['kubernetes.io/kube-apiserver-serving']),
+    allow('create delete list update watch', CERTIFICATES, 'clustertrustbundles'),
+    EVENTS,
+  ],
   'storage-version-migrator-controller': [
     allow('get list patch watch', '*', '*'),
     allow('update', 'storagemigration.k8s.io', 'storageversionmigrations/status'),
@@ -132,6 +145,7 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
     allow('get list patch update watch', 'core', 'pods'),
     allow('patch update', 'core', 'pods/status'),
     allow('delete list', 'core', 'pods'),
+    allow('get list watch', 'coordination.k8s.io', 'leases'),
     // Beyond upstream's: replicas are spread again within their disruption budgets.
     allow('create', 'core', 'pods/eviction'),
     EVENTS,
@@ -227,13 +241,6 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
 
 /** What kube-controller-manager runs beyond ours, in whose place it may work before this API server. */
 const TWINS_RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
-  'device-taint-eviction-controller': [
-    allow('delete get list watch', 'core', 'pods'),
-    allow('patch update', 'core', 'pods/status'),
-    allow('get list watch', 'resource.k8s.io', 'resourceclaims resourceslices deviceclasses devicetaintrules'),
-    allow('patch update', 'resource.k8s.io', 'devicetaintrules/status'),
-    EVENTS,
-  ],
   'expand-controller': [
     allow('get list patch update watch', 'core', 'persistentvolumes'),
     allow('patch update', 'core', 'persistentvolumeclaims/status'),

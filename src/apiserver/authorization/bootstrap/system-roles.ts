@@ -61,6 +61,7 @@ export const SYSTEM_ROLES: readonly ClusterRole[] = [
     allow('create', AUTHORIZATION, 'selfsubjectaccessreviews selfsubjectrulesreviews'),
     allow('create', AUTHENTICATION, 'selfsubjectreviews'),
   ]),
+  clusterRole('system:cluster-trust-bundle-discovery', [allow('get list watch', CERTIFICATES, 'clustertrustbundles')]),
   clusterRole('system:node', nodeRules()),
   clusterRole('system:node-problem-detector', [
     allow('get', 'core', 'nodes'),
@@ -136,6 +137,8 @@ function nodeRules() {
     allow('get list watch', 'core', 'configmaps secrets'),
     allow('get', 'core', 'persistentvolumeclaims persistentvolumes endpoints'),
     allow('create get list watch', CERTIFICATES, 'certificatesigningrequests'),
+    allow('get list watch', CERTIFICATES, 'clustertrustbundles'),
+    allow('create get list watch', CERTIFICATES, 'podcertificaterequests'),
     allow('create delete get patch update', 'coordination.k8s.io', 'leases'),
     allow('create', 'core', 'serviceaccounts/token'),
     allow('get list watch', 'node.k8s.io', 'runtimeclasses'),
@@ -163,7 +166,7 @@ function schedulerRules() {
     ),
     allow('get list watch', 'scheduling.k8s.io', 'priorityclasses podgroups'),
     allow('get list watch', 'scheduling.x-k8s.io', 'podgroups'),
-    allow('get list watch', 'resource.k8s.io', 'deviceclasses resourceslices'),
+    allow('get list watch', 'resource.k8s.io', 'deviceclasses devicetaintrules resourceslices'),
     allow('get list patch update watch', 'resource.k8s.io', 'resourceclaims resourceclaims/status'),
     ...DELEGATION,
   ];
