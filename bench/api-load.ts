@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { issue } from '../src/pki/pki.ts';
-import type { TwinCluster } from '../test/cli/twin/twin-cluster.ts';
-import { cpuSeconds } from './cpu-seconds.ts';
+import { type Maker, startApiServer, startStore, type TwinCluster } from '../test/cli/twin/twin-cluster.ts';
+import { cpuSeconds, processOn, processWith } from './cpu-seconds.ts';
 
 /** One request to an API server. */
 export interface Ask {
@@ -128,10 +128,21 @@ async function atOnce(count: number, work: () => Promise<void>): Promise<void> {
   await Promise.all(Array.from({ length: count }, work));
 }
 
+/** Starts a maker's store and API server, with the pods p0, p1, … in the namespace `default`, and an empty one, `other`. */
+export async function startServers(cluster: TwinCluster, maker: Maker, pods: number): Promise<{ load: ApiLoad; port: number }> {
+  const store = await startStore(cluster, maker);
+  const port = await startApiServer(cluster, maker, store);
+  const load = await ApiLoad.open(cluster, port, () => [processOn(port), processWith(`--listen-client-urls=${store}`)]);
+  await load.ask({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'other' } } });
+  for (const namespace of ['default', 'other']) await makeServiceAccount(load, namespace);
+  await each(pods, async (i) => load.ask({ method: 'POST', path: PODS_PATH, body: webPod(`p${i}`) }));
+  return { load, port };
+}
+
 /** The ServiceAccount without which no pod is taken. */
-export async function makeServiceAccount(load: ApiLoad): Promise<void> {
+export async function makeServiceAccount(load: ApiLoad, namespace = 'default'): Promise<void> {
   const body = { metadata: { name: 'default' } };
-  await load.ask({ method: 'POST', path: '/api/v1/namespaces/default/serviceaccounts', body });
+  await load.ask({ method: 'POST', path: `/api/v1/namespaces/${namespace}/serviceaccounts`, body });
 }
 
 /** A pod as a Deployment of a small web server makes them. */

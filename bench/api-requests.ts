@@ -1,15 +1,15 @@
-import { startApiServer, startStore, type Maker, type TwinCluster } from '../test/cli/twin/twin-cluster.ts';
+import type { TwinCluster } from '../test/cli/twin/twin-cluster.ts';
 import { MAKERS, openReleasedCluster } from './build.ts';
 import { installKinds } from './definitions.ts';
-import { ApiLoad, applyDeployment, type Ask, each, makeServiceAccount, MERGE, PODS_PATH, webPod } from './api-load.ts';
-import { processOn, processWith, residentMib } from './cpu-seconds.ts';
+import { type ApiLoad, applyDeployment, type Ask, MERGE, PODS_PATH, startServers } from './api-load.ts';
+import { residentMib } from './cpu-seconds.ts';
 
 /**
  * Requests per CPU second of store and API server together, beside etcd (of the PATH) and kube-apiserver where
  * BRAMBLE_TWIN_DIR names the folder of it: `node bench/api-requests.ts [pods=1000] [definitions=1,50,200] [seconds=20]`. Both
  * run at once and are asked in turns, in four rounds after one that warms them; three minutes for each number of
- * CustomResourceDefinitions. Before that, ours gets so many seconds of each small request and of watches, in which V8 compiles what
- * Go has compiled beforehand; with 0 the figures are those of a server that has just started.
+ * CustomResourceDefinitions. Before that, each side gets so many seconds of each small request and of watches; with 0 the
+ * figures are those of servers that have just started.
  */
 const pods = Number(process.argv[2] ?? 1000);
 const counts = (process.argv[3] ?? '1,50,200').split(',').map(Number);
@@ -62,9 +62,9 @@ try {
   for (const maker of MAKERS) {
     const cluster = await openReleasedCluster();
     clusters.push(cluster);
-    const load = await start(cluster, maker);
+    const { load } = await startServers(cluster, maker, pods);
     loads.push(load);
-    if (maker === 'bramble') for (const what of COMPILED) await CASES[what]?.(load, compileMs);
+    for (const what of COMPILED) await CASES[what]?.(load, compileMs);
   }
   for (const count of counts) {
     for (const load of loads) await installKinds(load, count);
@@ -91,16 +91,6 @@ async function inTurns(loads: readonly ApiLoad[], measure: Case): Promise<string
   const beside = ratios.length === 0 ? '' : `; ${(own / upstream).toFixed(2)} × upstream's (${ratios.join(', ')})`;
   const memory = loads.map(({ pids: [apiServer = 0] }) => residentMib(apiServer)).join(' against ');
   return `${Math.round(own)} per CPU second${beside}; API server ${memory} MiB`;
-}
-
-async function start(cluster: TwinCluster, maker: Maker): Promise<ApiLoad> {
-  const store = await startStore(cluster, maker);
-  const port = await startApiServer(cluster, maker, store);
-  const load = await ApiLoad.open(cluster, port, () => [processOn(port), processWith(`--listen-client-urls=${store}`)]);
-  await makeServiceAccount(load);
-  await load.ask({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'other' } } });
-  await each(pods, async (i) => load.ask({ method: 'POST', path: PODS_PATH, body: webPod(`p${i}`) }));
-  return load;
 }
 
 /** Some pods change, and all who watch hear of each change. */
