@@ -6,7 +6,7 @@ export const HEARTBEAT_TICKS = 4;
  * 500 to 1000 ms (Raft draws up to twice the timeout): a leader that falls silent is replaced within some 0.8 s. One whose
  * process dies is replaced sooner, see RaftLoop.leaderLost.
  */
-const ELECTION_TICKS_MIN = 10;
+export const ELECTION_TICKS_MIN = 10;
 /** 5 to 10 s: what a card with a stalled flash needs, and what the cluster's clients bear. */
 const ELECTION_TICKS_MAX = 100;
 

@@ -12,7 +12,9 @@ import { CommitNotices } from './commit-notices.ts';
 import { campaignTurnMs } from './campaign-turn.ts';
 import { cutByBytes } from './cut-by-bytes.ts';
 import { Renewals, type RenewalsOwner } from './renewals/renewals.ts';
-import { AdaptiveTimeouts, HEARTBEAT_TICKS, TICK_MS } from './adaptive-timeouts.ts';
+import { AdaptiveTimeouts, HEARTBEAT_TICKS } from './adaptive-timeouts.ts';
+import { UNFLUSHED_MAX } from './renewals/renewal.ts';
+import { Ticker } from './ticker.ts';
 
 /** Where the loop takes Raft's work. */
 export interface RaftOwner {
@@ -29,6 +31,8 @@ export interface RaftOwner {
 
 /** Proposals' bytes that go together, as near as whole ones allow: as Raft's messages, and refused together. */
 const BATCH_BYTES_MAX = 1 << 20;
+/** Messages to a follower that its disk has not confirmed: each renewal that it holds back is one. */
+const INFLIGHT_MAX = UNFLUSHED_MAX + 64;
 /** How long news of a commit may wait for something to go along with. */
 const NOTICE_MS = 2;
 /** How long a leader that stops waits for its heir. */
@@ -74,7 +78,7 @@ export class RaftLoop {
   #isScheduled = false;
   #electionTicks: number;
   readonly #environment: Environment;
-  #endTicks: (() => void) | undefined;
+  readonly #ticker: Ticker;
   #forgoCampaign: (() => void) | undefined;
   #heartbeatSentMs = 0;
   /** Writes that the disk has not finished, and when it last finished one, or got the first of these. */
@@ -89,6 +93,7 @@ export class RaftLoop {
     this.#owner = owner;
     this.#environment = environment;
     this.#log = log;
+    this.#ticker = new Ticker(environment, { role: () => this.#role(), tick: (count) => this.#tick(count) });
     this.#electionTicks = this.timeouts.electionTicks;
     const { hardState } = storage.initialState();
     this.term = hardState.term;
@@ -99,6 +104,7 @@ export class RaftLoop {
       applied,
       electionTicks: this.#electionTicks,
       heartbeatTicks: HEARTBEAT_TICKS,
+      maxInflightMessages: INFLIGHT_MAX,
       random: (n) => environment.randomBelow(n),
       asyncStorageWrites: true,
       preVote: true,
@@ -123,7 +129,7 @@ export class RaftLoop {
 
   /** Starts the ticks; the first member of all does not wait for a leader that cannot be. */
   start(): void {
-    this.#endTicks = this.#environment.every(TICK_MS, () => this.#tick());
+    this.#ticker.start();
     const { id, membership } = this.raw.status();
     const { incoming, outgoing } = membership.voters;
     if (incoming.size === 1 && incoming.has(id) && outgoing.size === 0) this.raw.campaign();
@@ -134,7 +140,7 @@ export class RaftLoop {
     this.#renewals?.flush();
     this.#forgoCampaign?.();
     this.#forgoNotice?.();
-    this.#endTicks?.();
+    this.#ticker.stop();
   }
 
   /** Has the work done that is there, at the end of this turn of the event loop. */
@@ -168,6 +174,7 @@ export class RaftLoop {
   receive(message: Message): void {
     this.schedule();
     if (this.#renewals?.receive(message) === false) return;
+    if (this.#isSignOfLife(message)) this.#ticker.heard();
     if (message.type === 'MsgProp') this.#notices.proposed(message.from, this.#nowMs);
     if (message.type === 'MsgHeartbeatResp') this.timeouts.answered(this.#nowMs - this.#heartbeatSentMs);
     if (message.type === 'MsgProp' || message.type === 'MsgReadIndex')
@@ -245,13 +252,24 @@ export class RaftLoop {
     return this.#environment.monotonicMs();
   }
 
-  #tick(): void {
+  #isSignOfLife({ type, from, term }: Message): boolean {
+    if (term !== this.term) return false;
+    if (type === 'MsgHeartbeatResp') return this.isLeading;
+    return (type === 'MsgHeartbeat' || type === 'MsgApp') && from === this.raw.softState().lead;
+  }
+
+  #role(): 'alone' | 'leader' | 'other' {
+    if (!this.isLeading) return 'other';
+    return this.raw.status().progress.size === 1 ? 'alone' : 'leader';
+  }
+
+  #tick(count: number): void {
     const { electionTicks } = this.timeouts;
     if (electionTicks !== this.#electionTicks) {
       this.#electionTicks = electionTicks;
       this.raw.setTicks(electionTicks, HEARTBEAT_TICKS);
     }
-    this.raw.tick();
+    for (let i = 0; i < count; i += 1) this.raw.tick();
     this.#lookAtDisk();
     this.#renewals?.tick();
     this.#owner.onTick();
@@ -314,7 +332,10 @@ export class RaftLoop {
         this.commit = ready.hardState.commit;
         this.#renewals?.enter(this.term);
       }
-      if (ready.softState !== null) this.#owner.onSoftState(ready.softState);
+      if (ready.softState !== null) {
+        this.#ticker.hurry();
+        this.#owner.onSoftState(ready.softState);
+      }
       const outgoing: Message[] = [];
       const applies: Message[] = [];
       for (const message of holdVoteRequests(ready.messages)) {

@@ -5,6 +5,7 @@ import type { Message } from '../../src/raft/message.ts';
 import { createMessage } from '../../src/raft/message.ts';
 import { LogStorage } from '../../src/store/log-storage.ts';
 import { RaftLoop } from '../../src/store/raft-loop.ts';
+import { Ticker } from '../../src/store/ticker.ts';
 
 const CONF_STATE = { voters: [1, 2], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
@@ -161,4 +162,54 @@ void t.test('RaftLoop does not take its own standstill for a slow network', asyn
   tickAfter(1000);
   await answer('MsgHeartbeatResp');
   t.equal(loop.timeouts.electionTicks, usual);
+});
+
+/** A ticker on a clock that the test moves by milliseconds. */
+function tickerOf(role: 'leader' | 'other') {
+  const seen = { wakes: 0, ticks: 0 };
+  let nowMs = 0;
+  let timer = { periodMs: 0, dueMs: Infinity, run: (): void => undefined };
+  const every = (periodMs: number, run: () => void): (() => void) => {
+    timer = { periodMs, dueMs: nowMs + periodMs, run };
+    return () => (timer.dueMs = Infinity);
+  };
+  const tick = (count: number): void => void Object.assign(seen, { wakes: seen.wakes + 1, ticks: seen.ticks + count });
+  const ticker = new Ticker({ ...systemEnvironment, monotonicMs: () => nowMs, every }, { role: () => role, tick });
+  /** Gives the wake-ups and ticks of that time. */
+  const pass = (ms: number, { hears = false, stepMs = 1 } = {}) => {
+    Object.assign(seen, { wakes: 0, ticks: 0 });
+    for (let passed = stepMs; passed <= ms; passed += stepMs) {
+      nowMs += stepMs;
+      if (nowMs >= timer.dueMs) {
+        timer.dueMs = nowMs + timer.periodMs;
+        timer.run();
+      }
+      if (hears && passed % 200 === 0) ticker.heard();
+    }
+    return { ...seen };
+  };
+  ticker.start();
+  pass(1000, { hears: true });
+  return pass;
+}
+
+void t.test('a leader that is answered wakes once for each heartbeat, and loses no tick', async (t) => {
+  const pass = tickerOf('leader');
+  t.same(pass(10_000, { hears: true }), { wakes: 50, ticks: 200 });
+  pass(1000);
+  t.same(pass(1000), { wakes: 20, ticks: 20 });
+});
+
+void t.test('a follower wakes seldom, and has counted the silence when an election is due', async (t) => {
+  for (let heartbeats = 1; heartbeats <= 5; heartbeats += 1) {
+    const pass = tickerOf('other');
+    t.ok(pass(200 * heartbeats, { hears: true }).wakes <= heartbeats);
+    const { ticks } = pass(1000);
+    t.ok(ticks >= 18 && ticks <= 20, `${ticks} ticks in a second of silence`);
+  }
+});
+
+void t.test('a follower that stood still does not make up for enough ticks to campaign', async (t) => {
+  const pass = tickerOf('other');
+  t.ok(pass(10_000, { stepMs: 5000 }).ticks < 10);
 });

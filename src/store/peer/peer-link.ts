@@ -60,7 +60,7 @@ export class PeerLink implements Link {
       url: options.url,
       ...(options.tls === undefined ? {} : { tls: options.tls }),
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      keepaliveMs: 1000,
+      keepaliveMs: 5000,
       keepaliveTimeoutMs: 2000,
     });
   }

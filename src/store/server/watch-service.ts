@@ -32,11 +32,16 @@ export function watchService(backend: Backend, times: WatchTimes): ServedMethod[
           );
         };
         const ended = new AbortController();
-        const timer = setInterval(() => stream.reportProgress(), times.progressNotifyMs);
+        let timer: NodeJS.Timeout | undefined;
         const leaderLost = untilLeaderless(backend, call, times.leaderlessMs, ended.signal);
         try {
           const reading = (async () => {
-            for await (const request of requests) stream.handle(request, await mayWatch(request));
+            for await (const request of requests) {
+              const refusal = await mayWatch(request);
+              if (request.createRequest?.progressNotify === true && !ended.signal.aborted)
+                timer ??= setInterval(() => stream.reportProgress(), times.progressNotifyMs);
+              stream.handle(request, refusal);
+            }
           })();
           const sending = stream.run(AbortSignal.any([call.signal, ended.signal]));
           // A client that has asked for all that it wants may close its half of the stream, and goes on listening.
