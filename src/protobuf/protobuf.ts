@@ -44,6 +44,7 @@ export interface MessageCodec {
   readonly name: string;
   /** The message's table, for code that writes messages in another form. */
   readonly fields: Readonly<Record<string, Field>>;
+  encode(message: object): Buffer;
   encodeInto(message: object, writer: ProtobufWriter): void;
   decodeFrom(reader: ProtobufReader, depth: number): object;
 }

@@ -47,7 +47,8 @@ export class EtcdClient {
 
   /** Reads a range; linearizable unless `serializable`. */
   async range(request: Partial<RangeRequest>, options?: CallOptions): Promise<RangeResponse> {
-    return this.#unary(true, KV.range, request, options);
+    const isSmall = request.limit === 1 || request.countOnly === true || (request.rangeEnd?.length ?? 0) === 0;
+    return this.#unary(true, KV.range, request, options, isSmall ? 'small' : 'unary');
   }
 
   /** Writes one key. */
@@ -64,7 +65,7 @@ export class EtcdClient {
   async txn(request: Partial<TxnRequest>, options?: CallOptions): Promise<TxnResponse> {
     const { success = [], failure = [] } = request;
     const isRead = [...success, ...failure].every(({ requestRange }) => requestRange !== undefined);
-    return this.#unary(isRead, KV.txn, request, options);
+    return this.#unary(isRead, KV.txn, request, options, 'small');
   }
 
   /** Forgets the history before `revision`. */
@@ -163,9 +164,10 @@ export class EtcdClient {
     method: GrpcMethod<Req, Res>,
     request: Partial<Req>,
     options: CallOptions = {},
+    kind: 'unary' | 'small' = 'unary',
   ): Promise<Res> {
     const timed = { timeoutMs: this.#timeoutMs, ...options };
-    return this.#endpoints.call(isRead, options.signal, (channel) => channel.unary(method, request, timed));
+    return this.#endpoints.call(isRead, options.signal, (channel) => channel[kind](method, request, timed));
   }
 }
 

@@ -7,6 +7,7 @@ import { GrpcError } from './grpc-error.ts';
 import { encodeFrame } from './grpc-frame.ts';
 import type { GrpcMethod } from './grpc-method.ts';
 import { MessageQueue } from './message-queue.ts';
+import { SharedStream } from './shared-stream.ts';
 
 /** A call with streams both ways; iterate it for the answers. */
 export interface BidiCall<Req, Res> extends AsyncIterable<Res> {
@@ -24,6 +25,9 @@ export interface ChannelOptions extends GrpcTarget {
   readonly messageBytesMax?: number;
 }
 
+/** A longer request gets a stream of its own: it would hold up the others, and one that is refused would end theirs. */
+const SHARED_BYTES_MAX = 128 << 10;
+
 /**
  * Calls to one server over one HTTP/2 connection, made at the first call and
  * again after it was lost. `close()` gives it back.
@@ -34,6 +38,7 @@ export class GrpcChannel {
   #session: ClientHttp2Session | undefined;
   #opening: Promise<ClientHttp2Session> | undefined;
   #isClosed = false;
+  readonly #shared = new WeakMap<ClientHttp2Session, SharedStream>();
 
   constructor(options: ChannelOptions) {
     this.#options = options;
@@ -48,7 +53,7 @@ export class GrpcChannel {
   async unary<Req, Res>(method: GrpcMethod<Req, Res>, request: Partial<Req>, options: CallOptions = {}): Promise<Res> {
     const frame = encodeFrame(method.request, request);
     const session = await this.#connected(options);
-    return new Promise<Res>((resolve, reject) => {
+    const answered = new Promise<Buffer>((resolve, reject) => {
       let answer: Buffer | undefined;
       const listener = {
         onMessage: (bytes: Buffer): void => {
@@ -57,16 +62,26 @@ export class GrpcChannel {
         onEnd: (error: unknown): void => {
           if (error !== undefined) return reject(error);
           if (answer === undefined) return reject(new GrpcError('INTERNAL', 'OK without an answer'));
-          try {
-            resolve(method.response.decode(answer));
-          } catch (cause) {
-            reject(new GrpcError('INTERNAL', `the answer to ${method.path} cannot be decoded`, { cause }));
-          }
+          resolve(answer);
         },
       };
       const call = new GrpcClientCall(session, method.path, options, listener, this.#messageBytesMax);
       if (!call.isEnded) call.stream.end(frame);
     });
+    return decodeAnswer(method, await answered);
+  }
+
+  /** As `unary`, for a call that is made often and has a short answer: on one shared stream where the server offers that. */
+  async small<Req, Res>(method: GrpcMethod<Req, Res>, request: Partial<Req>, options: CallOptions = {}): Promise<Res> {
+    const session = this.#session;
+    if (session === undefined || session.closed || session.destroyed || options.metadata !== undefined)
+      return this.unary(method, request, options);
+    const shared = this.#shared.get(session);
+    if (shared === undefined) this.#shared.set(session, new SharedStream(session, this.#messageBytesMax));
+    const body = shared?.isOpen === true ? method.request.encode(request) : undefined;
+    if (shared === undefined || body === undefined || body.length > SHARED_BYTES_MAX)
+      return this.unary(method, request, options);
+    return decodeAnswer(method, await shared.call(method.path, body, options));
   }
 
   /** One request, a stream of answers. Leaving the loop cancels the call. @throws GrpcError */
@@ -136,6 +151,14 @@ export class GrpcChannel {
     session.once('goaway', forget);
     session.once('close', forget);
     return session;
+  }
+}
+
+function decodeAnswer<Req, Res>(method: GrpcMethod<Req, Res>, bytes: Buffer): Res {
+  try {
+    return method.response.decode(bytes);
+  } catch (cause) {
+    throw new GrpcError('INTERNAL', `the answer to ${method.path} cannot be decoded`, { cause });
   }
 }
 

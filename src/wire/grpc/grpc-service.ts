@@ -5,6 +5,8 @@ import type { GrpcMethod } from './grpc-method.ts';
 import type { GrpcServerCall, ResponseStream, ServerCall } from './grpc-server-call.ts';
 import { MessageQueue } from './message-queue.ts';
 
+type Requests = AsyncIterable<Buffer> | Iterable<Buffer>;
+
 /** One served method: its path and how a call of it is carried out. */
 export interface ServedMethod {
   readonly path: string;
@@ -14,7 +16,7 @@ export interface ServedMethod {
   /** Reads the request from the call's stream and finishes or fails the call. */
   serve(call: GrpcServerCall, messageBytesMax: number): void;
   /** Carries out a call from within this process: encoded requests come in, answers go to `send`. */
-  run(requests: AsyncIterable<Buffer>, send: (answer: object) => Promise<void>, call: ServerCall): Promise<void>;
+  run(requests: Requests, send: (answer: object) => Promise<void>, call: ServerCall): Promise<void>;
 }
 
 /** Serves a unary method. The handler may answer at once or later; what it throws becomes the call's status. */
@@ -91,7 +93,7 @@ export function serveBidi<Req, Res>(
   };
 }
 
-async function firstOf(requests: AsyncIterable<Buffer>): Promise<Buffer> {
+async function firstOf(requests: Requests): Promise<Buffer> {
   for await (const request of requests) return request;
   return Buffer.alloc(0);
 }

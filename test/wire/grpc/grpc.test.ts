@@ -10,6 +10,8 @@ import { isGrpcCode } from '../../../src/wire/grpc/grpc-error.ts';
 import type { GrpcError } from '../../../src/wire/grpc/grpc-error.ts';
 import { GrpcServer } from '../../../src/wire/grpc/grpc-server.ts';
 import { grpcMethod } from '../../../src/wire/grpc/grpc-method.ts';
+import { serveUnary } from '../../../src/wire/grpc/grpc-service.ts';
+import { serveSharedCalls } from '../../../src/wire/grpc/shared-calls.ts';
 import { aborted, chat, count, echo, fail, hang, methods, note, quarrel, repeat } from './echo.ts';
 import type { Note } from './echo.ts';
 
@@ -192,4 +194,50 @@ void t.test('large messages that wait keep no small one of the connection out', 
   await all;
   channel.close();
   server.close();
+});
+
+/** A channel whose small calls share a stream by now. `path` tells on which stream a call has come. */
+async function openShared(t: { teardown(run: () => Promise<void>): void }) {
+  const path = grpcMethod('/test.Echo/Path', note, note);
+  const all = [...methods, serveUnary(path, (_request, call) => ({ text: call.path }))];
+  const server = new GrpcServer({ methods: [...all, serveSharedCalls(all)], messageBytesMax: 150_000 });
+  const channel = new GrpcChannel({ url: `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}` });
+  t.teardown(async () => {
+    channel.close();
+    await server.close(0);
+  });
+  const isShared = async (): Promise<boolean> => (await channel.small(path, {})).text !== path.path;
+  while (!(await isShared()));
+  return { server, channel, isShared };
+}
+
+void t.test('small calls share a stream, and each keeps its answer, its error and its deadline', async (t) => {
+  const { channel, isShared } = await openShared(t);
+  const late = caught(channel.small(hang, {}, { timeoutMs: 50 }));
+  const counts = Array.from({ length: 3000 }, (_, i) => i);
+  const answers = await Promise.all(counts.map(async (i) => channel.small(echo, { count: i })));
+  t.ok(answers.every((answer, i) => answer.count === i));
+  t.ok(isGrpcCode(await late, 'DEADLINE_EXCEEDED'));
+  t.match(await caught(channel.small(fail, {})), { code: 'OUT_OF_RANGE', message: 'etcdserver: 100 % gone' });
+  t.ok(isGrpcCode(await caught(channel.small(chat, {})), 'UNIMPLEMENTED'));
+  t.ok(isGrpcCode(await caught(channel.small(echo, { text: 'x'.repeat(200_000) })), 'RESOURCE_EXHAUSTED'));
+  t.ok(await isShared());
+});
+
+void t.test('a shared call that was under way when the server stopped is not called unsent', async (t) => {
+  const { server, channel, isShared } = await openShared(t);
+  const underWay = caught(channel.small(hang, {}));
+  await isShared();
+  await server.close(20);
+  t.match(await underWay, { code: 'UNAVAILABLE', isUnsent: false });
+});
+
+void t.test('an idle shared stream does not hold up a server that stops', async (t) => {
+  const { server } = await openShared(t);
+  await t.resolves(server.close(3_600_000));
+});
+
+void t.test('small calls work with a server that shares no stream', async (t) => {
+  const channel = await open(t);
+  for (let i = 1; i <= 5; i += 1) t.equal((await channel.small(echo, { count: i })).count, i);
 });
