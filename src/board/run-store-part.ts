@@ -32,6 +32,7 @@ export async function runStorePart(board: Board, signal: AbortSignal): Promise<v
     peerTls: { caFile, certFile: peer.cert, keyFile: peer.key },
     ...STORE_ACCESS,
     defersRenewals: true,
+    compresses: true,
     softQuotaBytes: storeQuotaBytes(await boardMemoryBytes()),
     log,
   };

@@ -137,6 +137,6 @@ export class AppendQueue {
   }
 
   async #writeSnapshot(snapshot: Snapshot): Promise<void> {
-    await writeCheckpoint(this.#disk, snapshot, this.#listener.takeSnapshotState(snapshot));
+    await writeCheckpoint(this.#disk, snapshot, this.#listener.takeSnapshotState(snapshot), this.#log.format);
   }
 }

@@ -7,6 +7,7 @@ import { keyBytes, keyOf } from './mvcc/key-history.ts';
 import type { Version } from './mvcc/key-history.ts';
 import { valueBytes } from './mvcc/value-heap.ts';
 import { memberInfo } from './member-info.ts';
+import { LENGTH_BYTES } from './log/frames.ts';
 import type { MemberInfo } from './member-info.ts';
 import type { StoredSession } from './session-window.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -66,8 +67,6 @@ const chunkType = message<Chunk>('Chunk', {
 
 /** Bytes of keys and values in one chunk, as near as whole writes allow. */
 const CHUNK_BYTES = 512 << 10;
-/** In front of each chunk, big-endian. */
-export const LENGTH_BYTES = 4;
 
 /**
  * The whole state as a stream of chunks, each with its length in front. They show the state as it is

@@ -40,15 +40,15 @@ export class Checkpointer {
   maybeWrite(meta: () => CheckpointMeta): void {
     const { log, checkpointLogBytes, onFailed } = this.#options;
     const due = this.#atBytes + Math.max(checkpointLogBytes, this.#checkpointBytes);
-    if (this.#writing !== undefined || log.appendedBytes < due) return;
-    this.#atBytes = log.appendedBytes;
+    if (this.#writing !== undefined || log.plainBytes < due) return;
+    this.#atBytes = log.plainBytes;
     this.#writing = this.#write(meta()).catch(onFailed);
   }
 
   /** A checkpoint of so many bytes came from the leader. */
   replaced(bytes: number): void {
     this.#checkpointBytes = bytes;
-    this.#atBytes = this.#options.log.appendedBytes;
+    this.#atBytes = this.#options.log.plainBytes;
   }
 
   /** Settles when none is under way. */
@@ -58,7 +58,7 @@ export class Checkpointer {
 
   async #write(meta: CheckpointMeta): Promise<void> {
     const { disk, log, state, onFull } = this.#options;
-    const bytes = await writeCheckpoint(disk, meta, encodeCheckpoint(state)).catch((error: unknown) => {
+    const bytes = await writeCheckpoint(disk, meta, encodeCheckpoint(state), log.format).catch((error: unknown) => {
       // Nothing is lost by it: the last checkpoint is there, and all that follows it.
       if (!isFull(error)) throw error;
       onFull(error);

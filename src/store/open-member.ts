@@ -1,10 +1,12 @@
 import type { Disk } from '../host/disk.ts';
 import type { Entry } from '../raft/entry.ts';
 import type { HardState } from '../raft/storage.ts';
-import { CheckpointRestore, encodeCheckpoint, LENGTH_BYTES } from './checkpoint.ts';
+import { CheckpointRestore, encodeCheckpoint } from './checkpoint.ts';
 import { LogDamagedError } from './log/block.ts';
 import { readCheckpoint, writeCheckpoint } from './log/checkpoint-file.ts';
 import type { CheckpointMeta } from './log/checkpoint-file.ts';
+import type { Format } from './log/format.ts';
+import { framesOf } from './log/frames.ts';
 import type { Recovered } from './log/recover.ts';
 import { SegmentedLog } from './log/segmented-log.ts';
 import type { MemberInfo } from './member-info.ts';
@@ -17,6 +19,8 @@ export interface Identity {
   readonly memberId: number;
   /** The members as last known: whom to answer until the state is there, and whom to ask should it be damaged. */
   readonly contacts?: readonly MemberInfo[];
+  /** The format in which this member writes; 1 when absent. It is chosen at the first start, and stays. */
+  readonly format?: Format;
 }
 
 /** Everything that a member finds on its disk at start. */
@@ -45,10 +49,10 @@ const EMPTY_CONF_STATE = { voters: [], votersOutgoing: [], learners: [], learner
 export async function readIdentity(disk: Disk): Promise<Identity | undefined> {
   const bytes = await disk.read(IDENTITY_FILE);
   if (bytes === undefined) return undefined;
-  const { clusterId, memberId, contacts } = parseIdentity(bytes.toString());
+  const { clusterId, memberId, contacts, format } = parseIdentity(bytes.toString());
   if (typeof clusterId !== 'number' || typeof memberId !== 'number')
     throw new LogDamagedError(`"${IDENTITY_FILE}" is damaged: ${JSON.stringify(bytes.toString())}`);
-  return { clusterId, memberId, contacts: contacts ?? [] };
+  return { clusterId, memberId, contacts: contacts ?? [], ...(format === undefined ? {} : { format }) };
 }
 
 function parseIdentity(text: string): Partial<Identity> {
@@ -85,7 +89,7 @@ export async function joinMember(disk: Disk, identity: Identity): Promise<void> 
 /** Reads everything back. @throws LogDamagedError */
 export async function openMember(disk: Disk, identity: Identity, sizes = BOARD_SIZES): Promise<OpenedMember> {
   const checkpoint = await readCheckpoint(disk);
-  const { log, recovered } = await SegmentedLog.open(disk, sizes);
+  const { log, recovered } = await SegmentedLog.open(disk, { ...sizes, format: identity.format });
   const state = new StateMachine();
   if (checkpoint !== undefined) await restore(state, checkpoint.state());
   const meta = checkpoint?.meta ?? { index: 0, term: 0, confState: EMPTY_CONF_STATE };
@@ -111,19 +115,7 @@ export async function openMember(disk: Disk, identity: Identity, sizes = BOARD_S
 /** Reads a state as it comes, a chunk at a time. */
 async function restore(state: StateMachine, pieces: AsyncIterable<Buffer>): Promise<void> {
   const restoring = new CheckpointRestore(state);
-  let rest: Buffer = Buffer.alloc(0);
-  for await (const piece of pieces) {
-    const known = Buffer.concat([rest, piece]);
-    let at = 0;
-    while (known.length - at >= LENGTH_BYTES) {
-      const end = at + LENGTH_BYTES + known.readUInt32BE(at);
-      if (end > known.length) break;
-      restoring.add(known.subarray(at + LENGTH_BYTES, end));
-      at = end;
-    }
-    rest = known.subarray(at);
-  }
-  if (rest.length > 0) throw new LogDamagedError('the checkpoint ends within a chunk');
+  for await (const chunk of framesOf(pieces)) restoring.add(chunk);
   restoring.finish();
 }
 

@@ -49,10 +49,7 @@ export class OwnRecord {
     if (text === this.#contacts) return;
     this.#contacts = text;
     const { identity, disk, onFailed } = this.#options;
-    const { clusterId, memberId } = identity;
-    this.#writing = this.#writing
-      .then(async () => writeIdentity(disk, { clusterId, memberId, contacts }))
-      .catch(onFailed);
+    this.#writing = this.#writing.then(async () => writeIdentity(disk, { ...identity, contacts })).catch(onFailed);
   }
 
   /** Settles when nothing is being written. */

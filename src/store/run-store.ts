@@ -5,6 +5,7 @@ import { openDisk } from '../host/disk.ts';
 import type { Disk } from '../host/disk.ts';
 import { systemEnvironment } from '../host/environment.ts';
 import { GrpcServer } from '../wire/grpc/grpc-server.ts';
+import { serveSharedCalls } from '../wire/grpc/shared-calls.ts';
 import type { GrpcServerOptions } from '../wire/grpc/grpc-server.ts';
 import type { Log } from '../process/log.ts';
 import { createHttpServer } from '../wire/http.ts';
@@ -13,7 +14,7 @@ import type { FirstStartOptions } from './first-start.ts';
 import { Member } from './member.ts';
 import type { MemberOptions } from './member.ts';
 import { BOARD_SIZES } from './member-sizes.ts';
-import { openMember, readIdentity } from './open-member.ts';
+import { openMember, readIdentity, writeIdentity } from './open-member.ts';
 import type { Identity } from './open-member.ts';
 import { messageProtocol } from './peer/message-stream.ts';
 import { PeerLink } from './peer/peer-link.ts';
@@ -46,6 +47,8 @@ export interface StoreOptions extends FirstStartOptions {
   readonly softQuotaBytes?: number;
   /** Acknowledges renewals of Kubernetes' Leases before they are flushed; see the README. All members must have it for good. */
   readonly defersRenewals?: boolean;
+  /** A member without a log yet writes format 2, which releases before 0.3.0 cannot read. Others keep their format. */
+  readonly compresses?: boolean;
   /** 5000 when absent: what Kubernetes asks of etcd's --watch-progress-notify-interval. */
   readonly watchProgressNotifyMs?: number;
   readonly log: Log;
@@ -101,7 +104,7 @@ export async function runStore(options: StoreOptions, signal: AbortSignal): Prom
   const messageBytesMax = REQUEST_BYTES_MAX + GRPC_OVERHEAD_BYTES;
   const gateway = jsonGateway(methods, messageBytesMax * 2); // base64 takes a third more, and there are words around it
   const clientServer: GrpcServerOptions = {
-    methods,
+    methods: [...methods, serveSharedCalls(methods)],
     messageBytesMax,
     onHttp: (request, response) =>
       (request.url?.startsWith(GATEWAY_PREFIX) === true ? gateway : onHttp)(request, response),
@@ -154,7 +157,10 @@ async function startMember(
       const identity = isToRejoin
         ? await rejoin(disk, repair, signal)
         : (known ?? (await firstStart(disk, options, repair.peerTls, log, signal)));
-      return await readMember(disk, identity, memberOptions);
+      if (known !== undefined || options.compresses !== true) return await readMember(disk, identity, memberOptions);
+      const compressing = { ...identity, format: 2 } as const;
+      await writeIdentity(disk, compressing);
+      return await readMember(disk, compressing, memberOptions);
     } catch (error) {
       if (!isDamage(error) || !(await hasPeers(repair))) throw error;
       log.error('the log is damaged: it is set aside, and the member is added anew', { error });

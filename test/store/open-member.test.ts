@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Entry } from '../../src/raft/entry.ts';
 import { encodeCheckpoint } from '../../src/store/checkpoint.ts';
 import { writeCheckpoint } from '../../src/store/log/checkpoint-file.ts';
-import { foundMember, openMember } from '../../src/store/open-member.ts';
+import { foundMember, openMember, readIdentity, writeIdentity } from '../../src/store/open-member.ts';
 import { StateMachine } from '../../src/store/state-machine.ts';
 import { FakeDisk } from '../fake/disk.ts';
 
@@ -59,4 +59,32 @@ void t.test('openMember() goes on with a log that a snapshot of the same history
   t.equal(found.at(0)?.index, 201);
   t.equal(found.at(-1)?.index, 250);
   t.equal(hardState.commit, 200);
+});
+
+void t.test('a member writes the format that its identity names, and format 1 where that names none', async (t) => {
+  for (const [identity, format] of [
+    [IDENTITY, 1],
+    [{ ...IDENTITY, format: 2 }, 2],
+  ] as const) {
+    const disk = new FakeDisk();
+    await writeIdentity(disk, identity);
+    await openMember(disk, (await readIdentity(disk)) ?? IDENTITY);
+    t.equal(disk.files.get('segment-1')?.readUInt32BE(8), format);
+  }
+});
+
+void t.test('openMember() reads a compressed checkpoint of several chunks', async (t) => {
+  const state = new StateMachine();
+  for (let id = 1; id <= 3; id += 1)
+    state.members.set(id, { id, name: 'x'.repeat(20_000), peerUrls: [], clientUrls: [] });
+  for (let i = 0; i < 30; i += 1) {
+    const write = { key: `key-${i}`, value: Buffer.alloc(50_000, i), lease: 0n, version: 1, sub: 0 };
+    state.store.restoreVersion({ ...write, main: i + 2, create: i + 2 });
+  }
+  const chunks = [...encodeCheckpoint(state)];
+  const disk = new FakeDisk();
+  const length = await writeCheckpoint(disk, { index: 200, term: 3, confState: CONF_STATE }, chunks, 2);
+  t.ok(chunks.length > 2);
+  t.ok((disk.files.get('checkpoint-200')?.length ?? length) < length / 20);
+  t.ok(Buffer.concat([...encodeCheckpoint((await openMember(disk, IDENTITY)).state)]).equals(Buffer.concat(chunks)));
 });

@@ -2,7 +2,8 @@ import { crc32 } from 'node:zlib';
 import { field, message, repeated } from '../../protobuf/protobuf.ts';
 import type { Entry, EntryType } from '../../raft/entry.ts';
 import type { HardState } from '../../raft/storage.ts';
-import { toBlocks } from './block.ts';
+import { BLOCK_BYTES, toBlocks } from './block.ts';
+import { compress, expand, type Format } from './format.ts';
 
 /** What is written with one flush. */
 export interface Batch {
@@ -46,6 +47,8 @@ interface StoredBatch {
   readonly commit: number;
   readonly resetIndex: number;
   readonly entries: readonly StoredEntry[];
+  /** Format 2: the whole of another such message, in place of all other fields. */
+  readonly compressed: Buffer;
 }
 
 const storedEntry = message<StoredEntry>('LogEntry', {
@@ -60,6 +63,7 @@ const storedBatch = message<StoredBatch>('LogBatch', {
   commit: field(3, 'uint64'),
   resetIndex: field(4, 'uint64'),
   entries: repeated(5, storedEntry),
+  compressed: field(6, 'bytes'),
 });
 
 const TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
@@ -69,8 +73,16 @@ const HEADER_BYTES = 32;
 const CRC_OFFSET = 4;
 const COVERED_OFFSET = 8;
 
-/** The bytes of a batch, padded with zeroes to whole blocks, and its checksum. */
-export function encodeBatch(batch: Batch, link: Link): { readonly bytes: Buffer; readonly crc: number } {
+/** A batch as it is written. */
+export interface EncodedBatch {
+  /** Padded with zeroes to whole blocks. */
+  readonly bytes: Buffer;
+  readonly crc: number;
+  /** The length that it has in format 1; never less than that of `bytes`. */
+  readonly plainLength: number;
+}
+
+export function encodeBatch(batch: Batch, link: Link, format: Format): EncodedBatch {
   const { term, vote, commit } = batch.hardState;
   const entries = batch.entries.map(({ term, index, type, data }) => ({
     term,
@@ -78,7 +90,8 @@ export function encodeBatch(batch: Batch, link: Link): { readonly bytes: Buffer;
     type: TYPES.indexOf(type),
     data: data as Buffer,
   }));
-  const framed = storedBatch.encode({ term, vote, commit, resetIndex: batch.resetIndex, entries }, HEADER_BYTES);
+  const plain = storedBatch.encode({ term, vote, commit, resetIndex: batch.resetIndex, entries }, HEADER_BYTES);
+  const framed = format === 2 ? shortest(plain) : plain;
   framed.writeUInt32BE(MAGIC, 0);
   framed.writeUInt32BE(framed.length - HEADER_BYTES, 8);
   framed.writeUInt32BE(link.previousCrc, 12);
@@ -88,17 +101,25 @@ export function encodeBatch(batch: Batch, link: Link): { readonly bytes: Buffer;
   framed.writeUInt32BE(crc, CRC_OFFSET);
   const bytes = Buffer.alloc(toBlocks(framed.length));
   framed.copy(bytes);
-  return { bytes, crc };
+  return { bytes, crc, plainLength: toBlocks(plain.length) };
 }
 
-/** The batch at `position`, if one stands there whole and undamaged; its entries are views into `segment`. */
+/** The compressed form where that saves a block. Both have room for the header in front. */
+function shortest(plain: Buffer): Buffer {
+  if (plain.length <= BLOCK_BYTES) return plain;
+  const packed = storedBatch.encode({ compressed: compress(plain.subarray(HEADER_BYTES)) }, HEADER_BYTES);
+  return toBlocks(packed.length) < toBlocks(plain.length) ? packed : plain;
+}
+
+/** The batch at `position`, if one stands there whole and undamaged; its entries may be views into `segment`. */
 export function decodeBatch(segment: Buffer, position: number): FoundBatch | undefined {
   if (segment.length - position < HEADER_BYTES || segment.readUInt32BE(position) !== MAGIC) return undefined;
   const end = position + HEADER_BYTES + segment.readUInt32BE(position + 8);
   if (end > segment.length) return undefined;
   const crc = segment.readUInt32BE(position + CRC_OFFSET);
   if (crc32(segment.subarray(position + COVERED_OFFSET, end)) !== crc) return undefined;
-  const stored = storedBatch.decode(segment.subarray(position + HEADER_BYTES, end));
+  const outer = storedBatch.decode(segment.subarray(position + HEADER_BYTES, end));
+  const stored = outer.compressed.length > 0 ? storedBatch.decode(expand(outer.compressed)) : outer;
   const { term, vote, commit, resetIndex } = stored;
   const entries = stored.entries.map((entry) => ({ ...entry, type: TYPES[entry.type] ?? 'EntryNormal' }));
   return {

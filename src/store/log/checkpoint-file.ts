@@ -3,6 +3,8 @@ import type { Disk } from '../../host/disk.ts';
 import { field, message, repeated } from '../../protobuf/protobuf.ts';
 import type { ConfState } from '../../raft/snapshot.ts';
 import { LogDamagedError } from './block.ts';
+import { checkFormat, compress, expand, type Format } from './format.ts';
+import { frameOf, framesOf } from './frames.ts';
 
 /** What a checkpoint is of: the state after an entry, and the Raft configuration then. */
 export interface CheckpointMeta {
@@ -26,17 +28,26 @@ const metaType = message<CheckpointMeta>('CheckpointMeta', {
 });
 
 const MAGIC = 0x42724c63; // "BrLc"
-const VERSION = 1;
 /** magic 4, version 4, length of meta 4 */
 const HEADER_BYTES = 12;
 /** length of everything before 8, crc of everything before 4 */
 const FOOTER_BYTES = 12;
 const NAME = /^checkpoint-(\d+)$/;
 
-/** Writes a checkpoint in place of all older ones; gives its length in bytes. */
-export async function writeCheckpoint(disk: Disk, meta: CheckpointMeta, state: Iterable<Buffer>): Promise<number> {
+/** Writes a checkpoint in place of all older ones; gives the length of its state before any compression. */
+export async function writeCheckpoint(
+  disk: Disk,
+  meta: CheckpointMeta,
+  state: Iterable<Buffer>,
+  format: Format = 1,
+): Promise<number> {
   const name = `checkpoint-${meta.index}`;
-  const length = await disk.replace(name, framed(meta, state));
+  let length = 0;
+  const stored = Iterator.from(state).map((chunk) => {
+    length += chunk.length;
+    return format === 2 ? frameOf(compress(chunk)) : chunk;
+  });
+  await disk.replace(name, framed(meta, stored, format));
   await removeOlder(disk);
   return length;
 }
@@ -63,12 +74,17 @@ export async function readCheckpoint(disk: Disk): Promise<FoundCheckpoint | unde
   const header = Buffer.alloc(HEADER_BYTES);
   await disk.readInto(newest, 0, header);
   if (bodyLength <= HEADER_BYTES || header.readUInt32BE(0) !== MAGIC) throw damaged(newest);
-  if (header.readUInt32BE(4) !== VERSION) throw new RangeError(`"${newest}" has a format other than ${VERSION}`);
+  const format = checkFormat(header.readUInt32BE(4), `"${newest}"`);
   const metaBytes = Buffer.alloc(header.readUInt32BE(8));
   await disk.readInto(newest, HEADER_BYTES, metaBytes);
   const start = HEADER_BYTES + metaBytes.length;
   await removeOlder(disk);
-  return { meta: metaType.decode(metaBytes), bytes, state: () => pieces(disk, newest, start, bodyLength) };
+  const stored = (): AsyncGenerator<Buffer> => pieces(disk, newest, start, bodyLength);
+  return { meta: metaType.decode(metaBytes), bytes, state: format === 2 ? () => expanded(stored()) : stored };
+}
+
+async function* expanded(stored: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  for await (const frame of framesOf(stored)) yield expand(frame);
 }
 
 /** The length of a file whose footer tells its length and checksum. @throws LogDamagedError */
@@ -109,10 +125,10 @@ function damaged(name: string): LogDamagedError {
 }
 
 /** Yields to the event loop between chunks: heartbeats go on while a large state is written. */
-async function* framed(meta: CheckpointMeta, state: Iterable<Buffer>): AsyncGenerator<Buffer> {
+async function* framed(meta: CheckpointMeta, state: Iterable<Buffer>, format: Format): AsyncGenerator<Buffer> {
   const header = metaType.encode(meta, HEADER_BYTES);
   header.writeUInt32BE(MAGIC, 0);
-  header.writeUInt32BE(VERSION, 4);
+  header.writeUInt32BE(format, 4);
   header.writeUInt32BE(header.length - HEADER_BYTES, 8);
   let crc = 0;
   let length = 0;

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { BLOCK_BYTES } from './block.ts';
+import { checkFormat, type Format } from './format.ts';
 
 /** The first block of a segment: which one it is, and what the batch before it was. */
 export interface SegmentHeader {
@@ -12,15 +13,14 @@ export interface SegmentHeader {
 }
 
 const MAGIC = 0x42724c73; // "BrLs"
-const VERSION = 1;
 const COVERED_OFFSET = 8;
 const COVERED_END = 48;
 
 /** The header's block. */
-export function encodeSegmentHeader(header: SegmentHeader): Buffer {
+export function encodeSegmentHeader(header: SegmentHeader, format: Format): Buffer {
   const block = Buffer.alloc(BLOCK_BYTES);
   block.writeUInt32BE(MAGIC, 0);
-  block.writeUInt32BE(VERSION, 8);
+  block.writeUInt32BE(format, 8);
   block.writeUInt32BE(header.previousCrc, 12);
   block.writeBigUInt64BE(BigInt(header.number), 16);
   block.writeBigUInt64BE(header.salt, 24);
@@ -33,8 +33,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
 export function decodeSegmentHeader(segment: Buffer): SegmentHeader | undefined {
   if (segment.length < BLOCK_BYTES || segment.readUInt32BE(0) !== MAGIC) return undefined;
   if (crc32(segment.subarray(COVERED_OFFSET, COVERED_END)) !== segment.readUInt32BE(4)) return undefined;
-  const version = segment.readUInt32BE(8);
-  if (version !== VERSION) throw new RangeError(`the log has format ${version}: this is ${VERSION}`);
+  checkFormat(segment.readUInt32BE(8), 'the log');
   return {
     previousCrc: segment.readUInt32BE(12),
     number: Number(segment.readBigUInt64BE(16)),

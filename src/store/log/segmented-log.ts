@@ -2,16 +2,19 @@ import { randomBytes } from 'node:crypto';
 import type { Disk, DiskFile } from '../../host/disk.ts';
 import { BOARD_SIZES } from '../member-sizes.ts';
 import { encodeBatch } from './batch.ts';
-import type { Batch } from './batch.ts';
+import type { Batch, EncodedBatch } from './batch.ts';
 import { BLOCK_BYTES } from './block.ts';
+import type { Format } from './format.ts';
 import { recover } from './recover.ts';
 import type { KnownSegment, Recovered } from './recover.ts';
 import { encodeSegmentHeader } from './segment-header.ts';
 
-/** Sizes of a log. */
+/** How a log is written. */
 export interface SegmentedLogOptions {
   /** A multiple of 4096; that of a board when absent. A batch must fit into one. */
   readonly segmentBytes?: number;
+  /** 1 when absent. Both are read. */
+  readonly format?: Format | undefined;
 }
 
 /** Emptied segments kept for reuse; more are removed. */
@@ -26,6 +29,7 @@ const SPARE_NAME = /^spare-(\d+)$/;
  * touches no metadata, so it costs the disk one flush and no journal (README.md has the byte layout).
  */
 export class SegmentedLog {
+  readonly format: Format;
   readonly #disk: Disk;
   readonly #segmentBytes: number;
   #segments: { name: string; number: number; lastIndex: number; isEmpty: boolean }[];
@@ -35,13 +39,17 @@ export class SegmentedLog {
   #file: DiskFile | undefined;
   #salt = 0n;
   #position = 0;
+  /** Where `#position` would be without compression. A segment ends by this, which bounds what a start reads into memory. */
+  #plainPosition = 0;
   #sequence: number;
   #crc: number;
   #preparing: Promise<void> | undefined;
   #appendedBytes = 0;
+  #plainBytes = 0;
 
   private constructor(disk: Disk, recovered: Recovered, spares: string[], options: SegmentedLogOptions) {
     this.#disk = disk;
+    this.format = options.format ?? 1;
     this.#segmentBytes = options.segmentBytes ?? BOARD_SIZES.segmentBytes;
     this.#segments = recovered.segments.map((segment: KnownSegment) => ({ ...segment }));
     this.#spares = spares;
@@ -83,6 +91,11 @@ export class SegmentedLog {
     return this.#appendedBytes;
   }
 
+  /** The same without compression: a start has to read and apply this much. */
+  get plainBytes(): number {
+    return this.#plainBytes;
+  }
+
   /**
    * Bytes on the disk that a checkpoint could give back, as near as whole segments allow. Every start
    * begins a segment, so many starts with little to write leave many segments.
@@ -98,17 +111,20 @@ export class SegmentedLog {
 
   /** Settles when the batch is durable. One at a time. @throws whatever the disk throws: then the process must end */
   async append(batch: Batch): Promise<void> {
-    if (this.#position > 0 && this.#position * 2 > this.#segmentBytes) this.#prepareSpare();
-    let { bytes, crc } = this.#encode(batch);
-    if (this.#position + bytes.length > this.#segmentBytes) {
+    if (this.#plainPosition * 2 > this.#segmentBytes) this.#prepareSpare();
+    let encoded = this.#encode(batch);
+    if (this.#plainPosition + encoded.plainLength > this.#segmentBytes) {
       await this.#rotate();
-      ({ bytes, crc } = this.#encode(batch));
+      encoded = this.#encode(batch);
     }
-    if (this.#file === undefined || bytes.length > this.batchBytesMax)
-      throw new RangeError(`a batch of ${bytes.length} bytes does not fit into a segment of ${this.#segmentBytes}`);
+    const { bytes, crc, plainLength } = encoded;
+    if (this.#file === undefined || plainLength > this.batchBytesMax)
+      throw new RangeError(`a batch of ${plainLength} bytes does not fit into a segment of ${this.#segmentBytes}`);
     await this.#file.write(this.#position, bytes);
     this.#position += bytes.length;
     this.#appendedBytes += bytes.length;
+    this.#plainPosition += plainLength;
+    this.#plainBytes += plainLength;
     this.#sequence += 1;
     this.#crc = crc;
     const segment = this.#segments.at(-1);
@@ -136,8 +152,8 @@ export class SegmentedLog {
     this.#file = undefined;
   }
 
-  #encode(batch: Batch): { bytes: Buffer; crc: number } {
-    return encodeBatch(batch, { salt: this.#salt, sequence: this.#sequence + 1, previousCrc: this.#crc });
+  #encode(batch: Batch): EncodedBatch {
+    return encodeBatch(batch, { salt: this.#salt, sequence: this.#sequence + 1, previousCrc: this.#crc }, this.format);
   }
 
   /** Zeroing takes long: it is done while the present segment still has room. */
@@ -175,13 +191,15 @@ export class SegmentedLog {
     const header = { number, salt, previousSequence: this.#sequence, previousCrc: this.#crc };
     // The header before the name: a segment that can be found is whole, unless it is the one being made.
     const file = await this.#disk.open(spare);
-    await file.write(0, encodeSegmentHeader(header));
+    await file.write(0, encodeSegmentHeader(header, this.format));
     await this.#disk.rename(spare, name);
     await this.#file?.close();
     this.#file = file;
     this.#salt = salt;
     this.#position = BLOCK_BYTES;
     this.#appendedBytes += BLOCK_BYTES;
+    this.#plainPosition = BLOCK_BYTES;
+    this.#plainBytes += BLOCK_BYTES;
     this.#segments.push({ name, number, lastIndex: 0, isEmpty: true });
   }
 

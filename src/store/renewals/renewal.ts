@@ -9,9 +9,9 @@ import { valueBytes } from '../mvcc/value-heap.ts';
 
 /**
  * Renewals that may be acknowledged beyond Raft's commit index, and so the revisions that a power cut can take along. No
- * release may skip fewer revisions than another acknowledges early. It is less than Raft's window of 256 messages.
+ * release may skip fewer revisions than another acknowledges early.
  */
-export const UNFLUSHED_MAX = 200;
+export const UNFLUSHED_MAX = 500;
 /** The key that is written to skip revisions. */
 export const FILLER_KEY = 'bramble/skipped-revisions';
 

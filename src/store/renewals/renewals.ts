@@ -28,7 +28,7 @@ export interface RenewalsLoop {
 }
 
 /** Renewals are flushed together after this long. */
-const FLUSH_MS = 30_000;
+const FLUSH_MS = 180_000;
 /** A renewal that not all members hold after this long takes the usual way, over the disks. */
 const PATIENCE_MS = 150;
 /** How long all renewals take the usual way after that. */

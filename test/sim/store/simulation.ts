@@ -211,7 +211,7 @@ export class Simulation {
     }));
     this.#clusterId = clusterIdOf(founders.map(({ id }) => id));
     const founded = founders.map(async ({ id, name }) => {
-      const identity = { clusterId: this.#clusterId, memberId: id };
+      const identity = { clusterId: this.#clusterId, memberId: id, format: id % 2 === 0 ? 1 : 2 } as const;
       const station = this.#board(name, identity);
       await foundMember(station.disk.mount(new Life(0)), identity, founders);
       return station;

@@ -59,7 +59,7 @@ void t.test('a pulled plug loses nothing that was acknowledged, whatever it tear
     let acknowledged = 0;
     let released = 0;
     for (let life = 0; life < 6; life += 1) {
-      const { log, recovered } = await SegmentedLog.open(disk, OPTIONS);
+      const { log, recovered } = await SegmentedLog.open(disk, { ...OPTIONS, format: random() < 0.5 ? 1 : 2 });
       const last = recovered.entries.at(-1)?.index ?? released;
       if (last < acknowledged) t.fail(`seed ${seed}, life ${life}: ${last} of ${acknowledged}`);
       const first = recovered.entries[0]?.index ?? released + 1;
@@ -161,4 +161,21 @@ void t.test('a segment that is emptied while a spare is being zeroed gets a name
   await log.close();
   const { recovered } = await SegmentedLog.open(disk, OPTIONS);
   t.equal(recovered.entries.at(-1)?.index, 100);
+});
+
+void t.test('format 2 writes entries that are alike in one block, and ends a segment as format 1 does', async (t) => {
+  const written = async (format: 1 | 2) => {
+    const disk = new FakeDisk();
+    const { log } = await SegmentedLog.open(disk, { ...OPTIONS, format });
+    for (let round = 0; round < 10; round += 1)
+      await log.append(batch(Array.from({ length: 20 }, (_, i) => entry(20 * round + i + 1, 1000))));
+    const { entries, segments } = (await SegmentedLog.open(disk, OPTIONS)).recovered;
+    return { entries, segments, blocks: log.appendedBytes / 4096, plainBytes: log.plainBytes };
+  };
+  const [plain, compressed] = [await written(1), await written(2)];
+  t.equal(compressed.entries.length, 200);
+  t.same(compressed.entries, plain.entries);
+  t.same(compressed.segments, plain.segments);
+  t.equal(compressed.plainBytes, plain.plainBytes);
+  t.equal(compressed.blocks, 10 + compressed.segments.length);
 });
