@@ -107,7 +107,9 @@ export class Exchange {
   #sendInChunks(code: number, body: Buffer | LongBody, headers: OutgoingHttpHeaders): void {
     const { pieces, weight } = isLong(body) ? body : { pieces: [body], weight: body.length };
     const takesGzip = /\bgzip\b/.test(this.headers['accept-encoding']?.toString() ?? '');
-    const compresses = takesGzip && weight > GZIP_BYTES_MIN && headers['content-encoding'] === undefined;
+    // Protobuf goes to programs in the cluster, and a board sends to them faster than it compresses.
+    const isWorthIt = weight > GZIP_BYTES_MIN && !String(headers['content-type']).includes('vnd.kubernetes.protobuf');
+    const compresses = takesGzip && isWorthIt && headers['content-encoding'] === undefined;
     const length = isLong(body) ? {} : { 'content-length': weight };
     this.writeHead(code, {
       ...headers,

@@ -46,8 +46,8 @@ export class FairQueues<T> {
 
   /** Takes the one whose turn it is, if it may go. @param cost what it weighs against the others of its queue */
   take(mayGo: (item: T) => boolean, cost: (item: T) => number): T | undefined {
+    if (this.#length === 0) return undefined;
     const filled = this.#queues.filter(({ waiting }) => waiting.length > 0);
-    if (filled.length === 0) return undefined;
     const queue = filled.reduce((best, one) => (one.served < best.served ? one : best));
     const [next] = queue.waiting;
     if (next === undefined || !mayGo(next)) return undefined;

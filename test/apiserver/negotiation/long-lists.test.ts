@@ -50,7 +50,10 @@ void t.test('a long list is sent while it is made, and says the same in each enc
       const options = { ca, cert: admin.certPem, key: admin.keyPem, agent: false as const, headers };
       request(`${url}${PATH}?labelSelector=long${query}`, options, (response) => {
         t.equal(response.headers['transfer-encoding'], 'chunked', `${accept}${query} has no length beforehand`);
-        Array.fromAsync<Buffer>(response).then((chunks) => resolve(gunzipSync(Buffer.concat(chunks))), reject);
+        const isPlain = accept.includes('protobuf');
+        t.equal(response.headers['content-encoding'], isPlain ? undefined : 'gzip');
+        const open = (bytes: Buffer): Buffer => (isPlain ? bytes : gunzipSync(bytes));
+        Array.fromAsync<Buffer>(response).then((chunks) => resolve(open(Buffer.concat(chunks))), reject);
       })
         .on('error', reject)
         .end();
