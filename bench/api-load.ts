@@ -129,7 +129,11 @@ async function atOnce(count: number, work: () => Promise<void>): Promise<void> {
 }
 
 /** Starts a maker's store and API server, with the pods p0, p1, … in the namespace `default`, and an empty one, `other`. */
-export async function startServers(cluster: TwinCluster, maker: Maker, pods: number): Promise<{ load: ApiLoad; port: number }> {
+export async function startServers(
+  cluster: TwinCluster,
+  maker: Maker,
+  pods: number,
+): Promise<{ load: ApiLoad; port: number }> {
   const store = await startStore(cluster, maker);
   const port = await startApiServer(cluster, maker, store);
   const load = await ApiLoad.open(cluster, port, () => [processOn(port), processWith(`--listen-client-urls=${store}`)]);
@@ -149,19 +153,19 @@ export async function makeServiceAccount(load: ApiLoad, namespace = 'default'): 
 export function webPod(name: string): object {
   return {
     metadata: { name, labels: { app: 'web' } },
-    spec: { containers: [webContainer('web'), webContainer('sidecar')] },
+    spec: { containers: [webContainer('web'), webContainer('sidecar', 81)] },
   };
 }
 
 /** A container with what most have. */
-function webContainer(name: string): object {
+function webContainer(name: string, port = 80): object {
   return {
     name,
     image: 'web:1',
-    ports: [{ containerPort: 80 }],
+    ports: [{ containerPort: port }],
     env: [{ name: 'A', value: 'b' }],
     resources: { limits: { memory: '64Mi' } },
-    readinessProbe: { httpGet: { port: 80 } },
+    readinessProbe: { httpGet: { port } },
   };
 }
 

@@ -34,3 +34,9 @@ function readOr(file: string): string {
     return ''; // it has ended meanwhile
   }
 }
+
+/** The children of a process, theirs, and so on. */
+export function descendantsOf(pid: number): number[] {
+  const children = globSync(`/proc/${pid}/task/*/children`).flatMap((file) => readOr(file).split(' '));
+  return children.filter(Boolean).flatMap((child) => [Number(child), ...descendantsOf(Number(child))]);
+}

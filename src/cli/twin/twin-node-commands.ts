@@ -23,6 +23,7 @@ interface KubeletFlags {
   readonly clusterDomain: string;
   readonly containerRuntimeEndpoint: string;
   readonly rootDir: string;
+  readonly cgroupRoot?: string;
   readonly evictionHard?: string;
   readonly allowedUnsafeSysctls: string;
   readonly podManifestPath: string;
@@ -43,6 +44,7 @@ function registerKubelet(program: Command): void {
     .option('--cluster-domain <name>', 'domain of the cluster', 'cluster.local')
     .option('--container-runtime-endpoint <url>', 'socket of the runtime', 'unix:///run/containerd/containerd.sock')
     .option('--root-dir <folder>', 'where pods keep their volumes', '/var/lib/kubelet')
+    .option('--cgroup-root <path>', 'control group below which those of pods are made')
     .option('--eviction-hard <thresholds>', 'what must be left: memory.available<100Mi,... (default: as upstream)')
     .option('--allowed-unsafe-sysctls <names>', 'settings of the kernel that pods may make: net.core.somaxconn,...', '')
     .option('--pod-manifest-path <folder>', 'static pods', '/etc/kubernetes/manifests')
@@ -71,6 +73,7 @@ function registerKubelet(program: Command): void {
                 clusterDomain: flags.clusterDomain,
                 runtimeEndpoint: flags.containerRuntimeEndpoint,
                 rootDir: flags.rootDir,
+                ...(flags.cgroupRoot === undefined ? {} : { cgroupRoot: flags.cgroupRoot }),
                 staticPodDir: flags.podManifestPath,
                 allowedUnsafeSysctls: flags.allowedUnsafeSysctls.split(',').filter((name) => name !== ''),
                 ...(flags.evictionHard === undefined ? {} : { evictionHard: parseThresholds(flags.evictionHard) }),

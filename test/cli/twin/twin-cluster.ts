@@ -170,8 +170,13 @@ export async function startScheduler(
   return cluster.start('scheduler', program, [...(ours ? ['scheduler'] : []), ...argv]);
 }
 
-/** Starts a controller manager. */
-export async function startControllers(cluster: TwinCluster, maker: Maker, port: number): Promise<ChildProcess> {
+/** Starts a controller manager. @param flags more of this maker's */
+export async function startControllers(
+  cluster: TwinCluster,
+  maker: Maker,
+  port: number,
+  flags: readonly string[] = [],
+): Promise<ChildProcess> {
   const { file } = cluster;
   const kubeconfig = await cluster.kubeconfig('controllers', port, { commonName: 'system:kube-controller-manager' });
   const upstream = [
@@ -191,5 +196,6 @@ export async function startControllers(cluster: TwinCluster, maker: Maker, port:
     `--cluster-signing-cert-file=${file('ca.crt')}`,
     `--cluster-signing-key-file=${file('ca.key')}`,
     '--cluster-cidr=10.244.0.0/16',
+    ...flags,
   ]);
 }
