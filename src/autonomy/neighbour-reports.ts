@@ -3,7 +3,7 @@ import type { Node } from '../api/objects.ts';
 import type { Informer } from '../client/informer.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
+import { pause, pauseInStep } from '../process/pause.ts';
 import type { ApiContact } from './api-contact.ts';
 import { type PodReport, readReport } from './pod-report.ts';
 import { START_PATIENCE_MS } from './saved-state.ts';
@@ -54,7 +54,7 @@ export class NeighbourReports {
     const { nodes, contact, clock, log, onChange } = this.#options;
     await pause(clock, START_PATIENCE_MS, signal);
     if (contact.isAway) await nodes.synced(signal).catch(() => undefined);
-    for (; !signal.aborted; await pause(clock, PERIOD_MS, signal)) {
+    for (; !signal.aborted; await pauseInStep(clock, PERIOD_MS, signal)) {
       const wasAsking = clock.monotonicMs() < this.#untilMs;
       if (contact.isAway) this.#untilMs = clock.monotonicMs() + AFTER_RETURN_MS;
       if (contact.isAway && !wasAsking) log.info('the API is away: boards ask each other which pods live');

@@ -3,7 +3,7 @@ import type { Node } from '../api/objects.ts';
 import { CLOCK_DRIFT, releasingOf } from '../api/sole-pod.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
+import { pauseInStep } from '../process/pause.ts';
 
 export interface WitnessOptions {
   /** As last heard from the API. */
@@ -73,7 +73,7 @@ export class Witness {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    for (; !signal.aborted; await pause(clock, LOOK_MS, signal))
+    for (; !signal.aborted; await pauseInStep(clock, LOOK_MS, signal))
       await this.#look().catch((error: unknown) =>
         log.warn('cannot note which pods other boards have lost', { error }),
       );

@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from '../process/clock.ts';
 import { findOwnAddress, isOwnAddress } from '../host/own-address.ts';
-import { pause } from '../process/pause.ts';
+import { pauseInStep } from '../process/pause.ts';
 import type { Runnable } from '../process/run-together.ts';
 import type { Board } from './board.ts';
 
@@ -33,7 +33,7 @@ export async function watchAddress(options: WatchAddressOptions, signal: AbortSi
   const find = options.find ?? (async () => (await findOwnAddress(interfaceName))?.address);
   const isOwn = options.isOwn ?? isOwnAddress;
   for (let seen: string | undefined; !signal.aborted;) {
-    await pause(clock, CHECK_MS, signal);
+    await pauseInStep(clock, CHECK_MS, signal);
     const now = signal.aborted || isOwn(address) ? undefined : await find();
     if (now !== undefined && now === seen)
       throw new Error(`the board's address was ${address} and is ${now} now: everything starts again with it`);

@@ -7,7 +7,7 @@ import { configMaps } from '../client/resources.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
+import { pauseInStep } from '../process/pause.ts';
 import { changedData, type ClusterData } from '../settings/cluster-settings.ts';
 import { isMap } from '../settings/schema.ts';
 import type { BoardFiles } from './board-files.ts';
@@ -36,7 +36,7 @@ export async function runSettingsPublisher(options: SettingsOptions, signal: Abo
     } catch (error) {
       if (!signal.aborted) log.debug('settings of the cluster are not published yet', { error });
     }
-    await pause(clock, LOOK_MS, signal);
+    await pauseInStep(clock, LOOK_MS, signal);
   }
 }
 

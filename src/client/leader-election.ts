@@ -2,7 +2,7 @@ import type { Lease } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
+import { pause, untilStepMs } from '../process/pause.ts';
 import type { ApiClient, ObjectKey } from './api-client.ts';
 import { claimed, mayTake, observe, released, type Observed } from './leader-record.ts';
 import { LeadGate } from './leading-client.ts';
@@ -46,8 +46,8 @@ export interface LeaderElectionOptions {
  * Upstream has 15 s, 10 s and 2 s. Ours are shorter so that the controllers move within 10 s of a pulled plug. That is as
  * safe on slow boards, since safety rests only on the deadline (counted from before the renewal was sent) being shorter than
  * the duration (counted from after it was seen): a slow card makes a leader resign, never two leaders. What bounds them
- * from below: two tries of 2 s must fit the deadline, and a change of the store's leader takes about 1.5 s. Each renewal
- * is a write to flash, so the period stays at upstream's 2 s.
+ * from below: two tries of 2 s must fit the deadline, and a change of the store's leader takes about 1.5 s. The period
+ * stays at upstream's 2 s.
  */
 const LEASE_DURATION_MS = 8000;
 const RENEW_DEADLINE_MS = 5000;
@@ -153,7 +153,8 @@ class Candidate {
     const transitions = this.#lease?.spec?.leaseTransitions;
     let renewed = true;
     while (!signal.aborted) {
-      const pauseMs = renewed ? retryPeriodMs : RENEW_RETRY_MS;
+      // In step with this process's other Leases: their renewals then share one round of Raft.
+      const pauseMs = renewed ? untilStepMs(clock, retryPeriodMs) : RENEW_RETRY_MS;
       const untilPauseMs = gate.isOpen ? Math.max(0, this.#untilMs - clock.monotonicMs()) : pauseMs;
       await pause(clock, Math.min(pauseMs, untilPauseMs), signal);
       const leftMs = this.#untilMs - clock.monotonicMs();

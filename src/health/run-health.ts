@@ -7,7 +7,7 @@ import type { Informer } from '../client/informer.ts';
 import { nodes } from '../client/resources.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
+import { pauseInStep } from '../process/pause.ts';
 import { runTogether } from '../process/run-together.ts';
 import { type BoardSignals, readBoardSignals, readSupply } from './board-signals.ts';
 import type { HealthMetrics } from './health-metrics.ts';
@@ -60,7 +60,7 @@ async function sleepAndWatchSupply({ root, clock }: HealthOptions, signal: Abort
   while (!signal.aborted && clock.monotonicMs() < untilMs) {
     const isWeak = await readSupply(root);
     wasWeak ||= isWeak === true;
-    await pause(clock, isWeak === undefined ? LOOK_MS : SUPPLY_MS, signal);
+    await pauseInStep(clock, isWeak === undefined ? LOOK_MS : SUPPLY_MS, signal);
   }
   return wasWeak;
 }

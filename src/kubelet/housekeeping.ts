@@ -2,7 +2,7 @@ import { readdir, readlink, rm } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from '../api/objects.ts';
-import { pause } from '../process/pause.ts';
+import { pauseInStep } from '../process/pause.ts';
 import { findGarbage, removeGarbage } from './container/container-garbage.ts';
 import { podDir } from './kubelet-paths.ts';
 import type { KubeletDeps } from './kubelet-deps.ts';
@@ -46,7 +46,7 @@ export class Housekeeping {
       } catch (error) {
         if (!signal.aborted) log.warn('tidying up failed', { error });
       }
-      await pause(clock, EVERY_MS, signal);
+      await pauseInStep(clock, EVERY_MS, signal);
     }
     await Promise.all(this.#ending.values());
   }

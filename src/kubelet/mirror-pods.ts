@@ -4,7 +4,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import { pods } from '../client/resources.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
+import { pauseInStep } from '../process/pause.ts';
 import type { KubeletDeps } from './kubelet-deps.ts';
 import { mirroredUid, mirrorOf, podFullName, podName, podNamespace, podUid } from './pod-identity.ts';
 import type { PodStore } from './pod-store.ts';
@@ -45,7 +45,7 @@ export async function runMirrorPods(options: MirrorPodsOptions, signal: AbortSig
         const mirror = withOwner(pod, nodeOwner(node.metadata?.name ?? '', node.metadata?.uid ?? ''));
         await tolerate(options, options.client.create(pods, mirror, { signal }));
       }
-    await pause(options.clock, CHECK_MS, signal);
+    await pauseInStep(options.clock, CHECK_MS, signal);
   }
 }
 

@@ -7,7 +7,7 @@ import { systemClock, type Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { createNetLinks, type NetLinks } from '../host/net-links.ts';
 import { Hesitation } from '../process/hesitation.ts';
-import { pause } from '../process/pause.ts';
+import { pause, pauseInStep } from '../process/pause.ts';
 import { announceAddress } from './announce-address.ts';
 import { ApiProbe, type ServedProbe } from './api-probe.ts';
 
@@ -147,9 +147,9 @@ class AddressClaim {
       const canWrite = this.#looksFailed > 0 && (isKnown || this.#lease !== undefined);
       const takeMs = TAKE_MS * slowness;
       if (canWrite && this.#mayTake() && (await this.#write(takeMs, signal)) === 'held') return true;
-      const pauseMs = this.#looksFailed > 0 ? LOOK_AGAIN_MS : LOOK_MS;
       const either = AbortSignal.any([signal, this.#hurry.signal]);
-      await pause(this.#clock, pauseMs, either);
+      if (this.#looksFailed > 0) await pause(this.#clock, LOOK_AGAIN_MS, either);
+      else await pauseInStep(this.#clock, LOOK_MS, either);
     }
     return false;
   }
@@ -249,7 +249,7 @@ class AddressClaim {
         announcing = new AbortController();
         void announceAddress(announcement, AbortSignal.any([signal, announcing.signal]));
       }
-      await pause(this.#clock, pauseMs, signal);
+      await (pauseMs === RENEW_MS ? pauseInStep : pause)(this.#clock, pauseMs, signal);
       if (signal.aborted || (this.#silentMs() > RENEW_DEADLINE_MS && (await isAlone?.()) !== true)) return;
       const startMs = this.#clock.monotonicMs();
       // The longer no write got through, the more time the next one gets.

@@ -1,8 +1,9 @@
 import type { Clock } from '../process/clock.ts';
 import { Hesitation } from '../process/hesitation.ts';
 import type { Log } from '../process/log.ts';
-import { pause } from '../process/pause.ts';
-import { probeTcp, type ProbeResult } from '../wire/tcp-probe.ts';
+import { pause, pauseInStep } from '../process/pause.ts';
+import { createQuietProbe } from '../wire/quiet-probe.ts';
+import type { ProbeResult } from '../wire/tcp-probe.ts';
 
 export interface PeerWatchOptions {
   readonly clock: Clock;
@@ -50,6 +51,7 @@ interface Peer {
  */
 export class PeerWatch {
   readonly #options: PeerWatchOptions;
+  readonly #probe: NonNullable<PeerWatchOptions['probe']>;
   readonly #peers = new Map<string, Peer>();
   /** Addresses by board, for each part that asked. */
   readonly #wanted = new Map<string, ReadonlyMap<string, string>>();
@@ -58,6 +60,7 @@ export class PeerWatch {
 
   constructor(options: PeerWatchOptions) {
     this.#options = options;
+    this.#probe = options.probe ?? createQuietProbe(options.clock);
   }
 
   /** Sets the boards that one part wants looked at, by name, with their addresses. A new one counts as alive until looked at. */
@@ -103,14 +106,15 @@ export class PeerWatch {
       await Promise.all(Array.from(this.#peers, async ([name, peer]) => this.#look(name, peer)));
       const isUnsure = this.#peers.values().some(({ isSilent, silent }) => !isSilent && silent > 0);
       const usualMs = Math.max(LOOK_MS, this.#peers.size * LOOK_EACH_MS);
-      const pauseMs = this.#peers.size === 0 ? 2 ** 30 : isUnsure ? LOOK_AGAIN_MS : usualMs;
-      await pause(clock, pauseMs, AbortSignal.any([signal, this.#wake.signal]));
+      const woken = AbortSignal.any([signal, this.#wake.signal]);
+      if (isUnsure) await pause(clock, LOOK_AGAIN_MS, woken);
+      else await pauseInStep(clock, this.#peers.size === 0 ? 2 ** 30 : usualMs, woken);
     }
   }
 
   async #look(name: string, peer: Peer): Promise<void> {
-    const { clock, log, probe = probeTcp } = this.#options;
-    const result = await probe(peer.address, LIFE_PORT, LOOK_TIMEOUT_MS);
+    const { clock, log } = this.#options;
+    const result = await this.#probe(peer.address, LIFE_PORT, LOOK_TIMEOUT_MS);
     const { isAlive, isSilent } = peer;
     note(peer, result, clock.monotonicMs());
     if ((isAlive === peer.isAlive && isSilent === peer.isSilent) || this.#peers.get(name) !== peer) return;

@@ -9,7 +9,7 @@ import { createNetLinks, type Link, type NetLinks } from '../host/net-links.ts';
 import { createVxlan, type Vxlan } from '../host/net-vxlan.ts';
 import { createNft, type Nft } from '../host/nft.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';
-import { pause } from '../process/pause.ts';
+import { pause, untilStepMs } from '../process/pause.ts';
 import { freeLeftoverAddresses } from './address-leftovers.ts';
 import { BRIDGE, cniConfig, gatewayOf, podCidrIn } from './cni-config.ts';
 import { masqueradeTable, nodeFragment } from './masquerade-table.ts';
@@ -118,7 +118,7 @@ class PodNetwork {
     const look = async (): Promise<string> => this.#links.routeTable(wake).catch(() => '');
     const before = await look();
     for (let leftMs = pauseMs; leftMs > 0 && !wake.aborted; leftMs = endMs - this.#clock.monotonicMs()) {
-      await pause(this.#clock, Math.min(leftMs, ROUTES_LOOK_MS), wake);
+      await pause(this.#clock, Math.min(leftMs, untilStepMs(this.#clock, ROUTES_LOOK_MS)), wake);
       if ((await look()) !== before) return;
     }
   }

@@ -8,7 +8,7 @@ import type { Nft } from '../host/nft.ts';
 import { TableCommands, type Command } from '../nft/command.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';
 import type { Table } from '../nft/table.ts';
-import { pause } from '../process/pause.ts';
+import { pause, pauseInStep } from '../process/pause.ts';
 import { baseTable, CHAIN } from './base-table.ts';
 import type { ProxyMetrics } from './proxy-metrics.ts';
 import { countLocalReady } from './endpoint-choice.ts';
@@ -211,7 +211,7 @@ export class Proxier {
 
   async #checkNowAndThen(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await pause(this.#options.clock, CHECK_MS, signal);
+      await pauseInStep(this.#options.clock, CHECK_MS, signal);
       if (!signal.aborted) await this.#check(signal);
     }
   }

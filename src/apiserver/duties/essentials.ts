@@ -5,7 +5,7 @@ import { SYSTEM_PRIORITIES } from '../../api/validation/policy.ts';
 import { rfc3339 } from '../../api/time.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import { DEFAULT_RANGE } from '../strategies/service-ranges.ts';
 import { kubernetesService, type KubernetesServiceOptions } from './kubernetes-service.ts';
@@ -64,7 +64,7 @@ async function ensureRange(registry: RegistryAccess, configured: string): Promis
 export async function runEssentials(options: EssentialsOptions, signal: AbortSignal): Promise<void> {
   const { registry, service, clock, log } = options;
   while (!signal.aborted) {
-    await pause(clock, INTERVAL_MS, signal);
+    await pauseInStep(clock, INTERVAL_MS, signal);
     if (signal.aborted) return;
     await ensureEssentials(registry, service).catch((error: unknown) => {
       if (!signal.aborted) log.warn('could not look after namespaces and the Service kubernetes', { error });

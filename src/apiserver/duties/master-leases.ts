@@ -1,6 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import type { EtcdClient } from '../../store/client/etcd-client.ts';
 import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Storage } from '../storage/storage.ts';
@@ -37,7 +37,7 @@ export async function runMasterLeases(options: MasterLeasesOptions, signal: Abor
     } catch (error) {
       if (!signal.aborted) log.warn('could not publish the API servers', { error });
     }
-    await pause(clock, INTERVAL_MS, signal);
+    await pauseInStep(clock, INTERVAL_MS, signal);
   }
   await leave(options).catch((error: unknown) =>
     log.warn('could not take this API server out of the Service', { error }),

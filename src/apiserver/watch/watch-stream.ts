@@ -1,4 +1,5 @@
 import { expired, type StatusError } from '../../api/status.ts';
+import { nextStepMs } from '../../process/pause.ts';
 import { CHUNK_BYTES, chunksOf, joined, type Piece } from '../answer-body.ts';
 import { ownBytes } from '../negotiation/in-protobuf.ts';
 import type { ObjectEncoder } from '../negotiation/object-encoder.ts';
@@ -104,7 +105,7 @@ export class WatchStream {
   async #follow(signal: AbortSignal): Promise<void> {
     const { cache, filter, hasBookmarks, timeoutMs } = this.#options;
     const endMs = performance.now() + timeoutMs;
-    let bookmarkAtMs = Math.min(performance.now() + BOOKMARK_MS, endMs);
+    let bookmarkAtMs = Math.min(nextBookmarkMs(), endMs);
     while (!signal.aborted && !this.#isReset) {
       if (!cache.ring.has(this.#position)) return this.#writeTooOld(signal);
       if (filter.view.hasWebhook) await this.#load(signal);
@@ -118,7 +119,7 @@ export class WatchStream {
       if (leftMs <= 0) {
         if (hasBookmarks) await this.#writeBookmark(signal);
         if (performance.now() >= endMs) return;
-        bookmarkAtMs = Math.min(performance.now() + BOOKMARK_MS, endMs);
+        bookmarkAtMs = Math.min(nextBookmarkMs(), endMs);
         continue;
       }
       await this.#sleep(leftMs, signal);
@@ -193,6 +194,11 @@ export class WatchStream {
     }, ms);
     if (!signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
   }
+}
+
+/** All watches get theirs at one moment, which wakes each client once. */
+function nextBookmarkMs(): number {
+  return nextStepMs(performance.now() + BOOKMARK_MS / 2, BOOKMARK_MS);
 }
 
 /** `too old resource version: 5 (10)`: what a watch from before the ring gets. */

@@ -1,7 +1,7 @@
 import { createInformer } from '../../client/informer.ts';
 import { leases, nodes, pods } from '../../client/resources.ts';
 import { runTogether, type Runnable } from '../../process/run-together.ts';
-import { probeTcp } from '../../wire/tcp-probe.ts';
+import { createQuietProbe } from '../../wire/quiet-probe.ts';
 import { type ControllerContext, type CreateController, queuedController, queueEach } from '../controller.ts';
 import { markPodsNotReady } from './mark-pods-not-ready.ts';
 import { readyStatus, taintsFor } from './node-health.ts';
@@ -12,8 +12,8 @@ import { byNodeName } from './node-name-index.ts';
  * Notices boards that are gone: first the Node's conditions say so (node-monitor.ts), then its taints, then its pods are
  * no longer ready, so that no Service sends to them; eviction is another controller's (taint-eviction.ts).
  */
-export function createNodeLifecycleController(probe: Probe = probeTcp): CreateController {
-  return (context) => nodeLifecycle(context, probe);
+export function createNodeLifecycleController(probe?: Probe): CreateController {
+  return (context) => nodeLifecycle(context, probe ?? createQuietProbe(context.clock));
 }
 
 function nodeLifecycle(context: ControllerContext, probe: Probe): Runnable {

@@ -3,7 +3,7 @@ import type { Node, Pod } from '../../api/objects.ts';
 import { isSole, RELEASING, releasingOf } from '../../api/sole-pod.ts';
 import type { Lister } from '../../client/informer.ts';
 import { nodes } from '../../client/resources.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import type { ControllerContext } from '../controller.ts';
 import { readyStatus } from './node-health.ts';
 import { SolePodRelease } from './sole-pod-release.ts';
@@ -26,7 +26,7 @@ export async function runSolePodWatch(context: ControllerContext, caches: Caches
   const warn = (error: unknown): void => {
     if (!signal.aborted) context.log.warn('could not release a pod of a lost board', { error });
   };
-  for (; !signal.aborted; await pause(context.clock, PERIOD_MS, signal)) {
+  for (; !signal.aborted; await pauseInStep(context.clock, PERIOD_MS, signal)) {
     const still = new Map<string, number>();
     for (const node of caches.nodes.list()) {
       const name = node.metadata?.name ?? '';

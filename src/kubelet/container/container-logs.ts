@@ -6,7 +6,7 @@ import { createGzip } from 'node:zlib';
 import type { Clock } from '../../process/clock.ts';
 import type { Runtime, RuntimeContainer } from '../../host/cri/cri.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import { restoreSpecs } from '../runtime/cri-labels.ts';
 import { containerLogPath, podLogDir } from '../kubelet-paths.ts';
 
@@ -28,7 +28,7 @@ const CHECK_MS = 10_000;
 export async function runLogRotation(options: LogRotationOptions, signal: AbortSignal): Promise<void> {
   const { runtime, clock, log, podLogsDir } = options;
   while (!signal.aborted) {
-    await pause(clock, CHECK_MS, signal);
+    await pauseInStep(clock, CHECK_MS, signal);
     if (signal.aborted) return;
     try {
       for (const container of await runtime.listContainers({}, signal)) {

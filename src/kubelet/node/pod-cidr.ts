@@ -2,7 +2,7 @@ import type { Node } from '../../api/objects.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 
 interface PodCidrOptions {
   readonly runtime: Runtime;
@@ -27,6 +27,6 @@ export async function runPodCidr({ runtime, clock, log, node }: PodCidrOptions, 
         if (!signal.aborted) log.warn('the runtime does not take the pod CIDR', { error });
       }
     }
-    await pause(clock, CHECK_MS, signal);
+    await pauseInStep(clock, CHECK_MS, signal);
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import { unlessAborted } from '../../process/until-aborted.ts';
 import { runtimeProblems } from './node-object.ts';
 
@@ -55,7 +55,7 @@ export class RuntimeHealth {
     while (!signal.aborted) {
       await this.check(signal);
       const isReady = this.problems().length === 0;
-      await pause(clock, isReady ? CHECK_MS : CHECK_UNREADY_MS, signal);
+      await pauseInStep(clock, isReady ? CHECK_MS : CHECK_UNREADY_MS, signal);
     }
   }
 

@@ -17,7 +17,7 @@ import { pods } from '../../client/resources.ts';
 import type { RestartTimer } from '../../host/restart-timer.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import { Turns } from '../../process/turns.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { describePod, podName, podNamespace, podUid } from '../pod-identity.ts';
@@ -148,7 +148,7 @@ export class SolePods {
         () => undefined,
       );
     while (!signal.aborted) {
-      await pause(clock, LOOK_MS, signal);
+      await pauseInStep(clock, LOOK_MS, signal);
       if (signal.aborted) break;
       this.#endWhenAlone();
       await this.#inTurn(async () => this.#look(isSettled, signal)).catch((error: unknown) => {

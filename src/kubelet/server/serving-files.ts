@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../process/clock.ts';
-import { pause } from '../../process/pause.ts';
+import { pauseInStep } from '../../process/pause.ts';
 import { checkContext, type ServingContext } from '../../wire/https-server.ts';
 import type { Log } from '../../process/log.ts';
 import type { KubeletServerOptions } from '../kubelet-options.ts';
@@ -27,7 +27,7 @@ export async function waitForServingFiles(
       if (!hasComplained) log.warn('waiting for the serving certificate', { error: String(error) });
       hasComplained = true;
     }
-    await pause(clock, CHECK_MS, signal);
+    await pauseInStep(clock, CHECK_MS, signal);
   }
   return undefined;
 }
@@ -46,7 +46,7 @@ export async function watchServingFiles(
   let present = first;
   let readAs = '';
   while (!signal.aborted) {
-    await pause(clock, CHECK_MS, signal);
+    await pauseInStep(clock, CHECK_MS, signal);
     if (signal.aborted) return;
     const stamp = stampOf(files);
     if (stamp === readAs) continue;

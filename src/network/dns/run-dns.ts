@@ -5,7 +5,7 @@ import { createInformer, type Informer } from '../../client/informer.ts';
 import { configMaps } from '../../client/resources.ts';
 import { systemClock, type Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
-import { pause } from '../../process/pause.ts';
+import { pause, pauseInStep } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { runHealth } from '../health.ts';
@@ -179,6 +179,6 @@ async function publish(options: DnsOptions, clock: Clock, signal: AbortSignal): 
     } catch (error) {
       if (!signal.aborted) log.warn('cannot publish the DNS server', { error });
     }
-    await pause(clock, PUBLISH_MS, signal);
+    await pauseInStep(clock, PUBLISH_MS, signal);
   }
 }

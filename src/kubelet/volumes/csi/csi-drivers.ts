@@ -4,7 +4,7 @@ import type { CSINode } from '../../../api/objects.ts';
 import { ignoring, isReason, StatusError } from '../../../api/status.ts';
 import { csiNodes, nodes } from '../../../client/resources.ts';
 import { connectCsiNode, type CsiNode, registerPlugin } from '../../../host/csi/csi-node.ts';
-import { pause } from '../../../process/pause.ts';
+import { pauseInStep } from '../../../process/pause.ts';
 import type { VolumeHost } from '../volume-plugin.ts';
 import { newCsiNode, nodePatch, withDriver } from './csi-node-object.ts';
 
@@ -56,7 +56,7 @@ export class CsiDrivers {
       } catch (error) {
         if (!signal.aborted) log.debug('storage drivers cannot be told yet', { error });
       }
-      await pause(clock, LOOK_MS, signal);
+      await pauseInStep(clock, LOOK_MS, signal);
     }
     for (const { node } of this.#bySocket.values()) node.close();
   }
