@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { isPodReady } from '../src/api/pod-facts.ts';
 import type { ApiClient } from '../src/client/api-client.ts';
 import { configMaps, pods } from '../src/client/resources.ts';
+import { median } from '../src/shelf/bench/bench-requests.ts';
+import { secondsToReady } from '../src/shelf/bench/pods-to-ready.ts';
 import type { Maker } from '../test/cli/twin/twin-cluster.ts';
 import { startContainerd } from '../test/contract/cri-containerd.ts';
 import { until } from '../test/rack/harness.ts';
@@ -24,27 +25,19 @@ const WAIT = { timeoutMs: 300_000, everyMs: 200, signal: new AbortController().s
 
 type Figures = Record<string, number>;
 
-/** Creates so many pods; gives the seconds until all are Ready. */
-async function secondsToReady(client: ApiClient, prefix: string, count: number): Promise<number> {
-  const waiting = new Set(Array.from({ length: count }, (_, i) => `${prefix}-${i}`));
-  const { resourceVersion = '' } = (await client.list(pods, { limit: 1 })).metadata;
-  const startMs = performance.now();
-  await Promise.all([...waiting].map(async (name) => client.create(pods, smallPod(name, NODE))));
-  for await (const event of client.watch(pods, { resourceVersion, signal: AbortSignal.timeout(WAIT.timeoutMs) })) {
-    if (event.type === 'MODIFIED' && isPodReady(event.object)) waiting.delete(event.object.metadata?.name ?? '');
-    if (waiting.size === 0) return (performance.now() - startMs) / 1000;
-  }
-  throw new Error(`${waiting.size} pods have not become Ready`);
+async function start(client: ApiClient, prefix: string, count: number): Promise<number> {
+  const wanted = Array.from({ length: count }, (_, i) => smallPod(`${prefix}-${i}`, NODE));
+  return secondsToReady(client, wanted, WAIT.signal);
 }
 
 async function measure(client: ApiClient, pid: number): Promise<Figures> {
-  await secondsToReady(client, 'first', 1);
+  await start(client, 'first', 1);
   const singles: number[] = [];
-  for (let i = 0; i < SINGLES; i += 1) singles.push(await secondsToReady(client, `single-${i}`, 1));
+  for (let i = 0; i < SINGLES; i += 1) singles.push(await start(client, `single-${i}`, 1));
   const before = cpuSeconds(pid);
   const figures = {
-    'one pod, median, s': singles.toSorted((a, b) => a - b)[SINGLES >> 1] ?? NaN,
-    [`${AT_ONCE} pods at once, s`]: await secondsToReady(client, 'many', AT_ONCE),
+    'one pod, median, s': median(singles),
+    [`${AT_ONCE} pods at once, s`]: await start(client, 'many', AT_ONCE),
     'its processor time for them, s': cpuSeconds(pid) - before,
     'its memory, MiB': residentMib(pid),
   };

@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { registerBackupCommands } from './backup-commands.ts';
 import { ownVersion } from '../host/own-version.ts';
 import { registerApplyCommand } from './apply-command.ts';
+import { registerBenchCommand } from './bench-command.ts';
 import { registerBoardCommands } from './board-commands.ts';
 import { registerClaimCommands } from './claim-commands.ts';
 import { boardGroup } from './board-group.ts';
@@ -48,6 +49,7 @@ export function commandLine(): Command {
   registerLogsCommands(program);
   registerDoctorCommand(program);
   registerHardwareCommand(program);
+  registerBenchCommand(program);
   registerClaimCommands(program);
   registerBackupCommands(program);
   registerRemoveCommands(program);

@@ -13,6 +13,7 @@ import { LOGGED_PARTS, SIGNATURE_HEADER } from '../../shelf/lifecycle/board-link
 import { UNPACK_MS } from '../../shelf/lifecycle/release.ts';
 import { readBoardState } from './board-state.ts';
 import { installRelease } from './install-release.ts';
+import { readUsage } from './read-usage.ts';
 import type { MaintenanceOptions } from './run-maintenance.ts';
 import { beginTrial, confirmTrial, undoTrial } from './trial.ts';
 
@@ -53,6 +54,7 @@ const ORDERS: Readonly<Record<string, Order>> = {
   'POST /power': { right: 'upgrade', run: async (_, request) => power(await bodyOf(request)) },
   'POST /fix': { right: 'upgrade', run: async () => doctor(['--fix']) },
   'GET /doctor': { right: 'log', run: async () => doctor([]) },
+  'GET /usage': { right: 'log', run: async ({ board }) => JSON.stringify(await readUsage(board.files.data)) },
   'GET /logs': { right: 'log', run: async (_, __, query) => journal(query) },
 };
 

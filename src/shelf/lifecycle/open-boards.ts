@@ -6,6 +6,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import type { ClientConfig, ClientIdentity } from '../../client/credentials.ts';
 import { nodes } from '../../client/resources.ts';
 import { httpsRequest } from '../../wire/http.ts';
+import type { BoardUsage, UsageLink } from '../bench/board-usage.ts';
 import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER } from './board-link.ts';
 import { type ReleaseFile, UNPACK_MS } from './release.ts';
 
@@ -30,7 +31,7 @@ const STATE_MS = 20_000;
 const ANSWER_BYTES_MAX = 16 * 2 ** 20;
 
 /** A link to each Node of the cluster. Links go to the boards directly, so they outlast a restart of the API servers. */
-export async function openBoards(client: ApiClient, config: ClientConfig): Promise<readonly BoardLink[]> {
+export async function openBoards(client: ApiClient, config: ClientConfig): Promise<readonly (BoardLink & UsageLink)[]> {
   const identity = await config.load();
   const { items } = await client.list(nodes);
   return items.map(({ metadata, status }) => {
@@ -49,12 +50,13 @@ export function boardNamed(boards: readonly BoardLink[], name: string): BoardLin
 }
 
 /** A link over mutual TLS. */
-export function linkTo(board: BoardAddress, identity: ClientIdentity): BoardLink {
+export function linkTo(board: BoardAddress, identity: ClientIdentity): BoardLink & UsageLink {
   const ask = async (call: Call): Promise<string> => request(board, identity, call);
   const order = async (path: string, json: object): Promise<void> => void (await ask({ method: 'POST', path, json }));
   return {
     name: board.name,
     isControl: board.isControl,
+    usage: async () => JSON.parse(await ask({ method: 'GET', path: '/usage' })) as BoardUsage,
     state: async () => JSON.parse(await ask({ method: 'GET', path: '/state', timeoutMs: STATE_MS })) as BoardState,
     upload: async (release) =>
       void (await ask({
