@@ -1,15 +1,17 @@
 /**
- * A mirrored volume beside a plain folder of the same disk, both boards on loopback: processor time and bytes for an fsync and
- * for large writes, then memory and work at rest with eight volumes. As root, after a first `npm run up`.
+ * A mirrored volume beside a plain folder of the same disk, both boards on loopback: processor time and bytes for an fsync,
+ * for large writes and for pgbench (the package postgresql), then memory and work at rest with eight volumes. As root, after a first `npm run up`.
  *
  *   node bench/mirrored.ts --memory 160      in its place: writes three times as many MiB, with writer and daemons held to them
  */
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { mkdir, rmdir, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, rm, rmdir, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { exec, execAny } from '../src/host/exec.ts';
+import { bindMount, unmountBelow } from '../src/host/mount.ts';
 import { enterOwnMounts, startShelf, whyNoShelf } from '../test/mirror/loopback-shelf.ts';
 import { cpuSeconds } from './cpu-seconds.ts';
 
@@ -48,6 +50,39 @@ async function measure(what: string, count: number, work: () => Promise<unknown>
   await work();
   const [wall, cpu, a, b] = read().map((value, index) => ((value - (before[index] ?? 0)) / count).toFixed(2));
   console.log(`${what}: ${wall} ms, ${cpu} ms of processor, ${a} and ${b} bytes to the two disks`);
+}
+
+/** This machine's PostgreSQL at scale 2, with four clients. */
+async function pgbench(name: string, folder: string): Promise<void> {
+  const bin = globSync('/usr/lib/postgresql/*/bin').at(-1);
+  if (bin === undefined) return console.log(`${name}, pgbench: skipped, PostgreSQL is not installed`);
+  // Its user may not enter the boards' folders.
+  const dir = await mkdtemp(join(tmpdir(), 'bramble-pgbench-'));
+  await mkdir(join(folder, 'pg'));
+  await chmod(join(folder, 'pg'), 0o777);
+  await bindMount(join(folder, 'pg'), dir);
+  const env = { PATH: `${bin}:${process.env['PATH']}`, PGHOST: dir, PGDATA: `${dir}/db`, PGDATABASE: 'postgres' };
+  const run = async (script: string): Promise<string> =>
+    (
+      await exec(['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups', 'sh', '-ec', `cd /; ${script}`], {
+        ...LONG,
+        env,
+      })
+    ).stdout;
+  try {
+    await run(
+      `initdb --no-sync; pg_ctl start -l ${dir}/log -o '-k ${dir} -c listen_addresses='; pgbench -i -s 2; psql -c checkpoint`,
+    );
+    let tps = '';
+    await measure(`${name}, a transaction of pgbench`, 2000, async () => {
+      [, tps = ''] = /tps = (\d+)/.exec(await run('pgbench -c 4 -t 500')) ?? [];
+    });
+    console.log(`${name}, pgbench: ${tps} transactions a second`);
+  } finally {
+    await run('pg_ctl stop -m immediate || true');
+    await unmountBelow(dir);
+    await rm(dir, { recursive: true });
+  }
 }
 
 /** Says where the daemons' threads wait, and aborts the volume's FUSE connection: no signal ends such a wait. */
@@ -101,6 +136,8 @@ try {
         dd('bs=4k', 'count=1000', 'oflag=dsync', 'conv=notrunc'),
       );
       await measure(`${name}, each of 128 MiB`, 128, dd('bs=1M', 'count=128', 'conv=fsync'));
+      await rm(join(folder, 'file'));
+      await pgbench(name, folder);
     }
     for (let more = 0; more < 7; more += 1) await shelf.mount('a', await shelf.create('32Mi'));
     await exec(['sync', '--file-system', ...globSync(join(mirrored, '../../../*/mount'))], LONG);
@@ -108,9 +145,11 @@ try {
     await measure('eight volumes at rest, for 20 s', 1, async () => sleep(20_000));
     for (const [board, role] of Object.entries({ a: 'writes', b: 'keeps copies of' })) {
       const [part = 0, ...daemons] = processesOf(board);
-      const [own, theirs] = [[part], daemons].map((pids) => Math.round(sumOf(pids, 'smaps_rollup', 'Pss') / 1024));
+      const [own, theirs] = [[part], daemons].map((pids) =>
+        ['Pss', 'Pss_Anon'].map((field) => Math.round(sumOf(pids, 'smaps_rollup', field) / 1024)).join('/'),
+      );
       console.log(
-        `the board that ${role} eight: ${theirs} MiB in ${daemons.length} storage daemons, ${own} MiB in the part (PSS, unbundled)`,
+        `the board that ${role} eight: ${theirs} MiB in ${daemons.length} storage daemons, ${own} MiB in the part (PSS/of which anonymous)`,
       );
     }
   } else await underPressure(Number(values.memory));

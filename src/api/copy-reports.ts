@@ -1,6 +1,7 @@
-import type { Node } from './objects.ts';
+import { recordOf } from './mirror-record.ts';
+import type { Node, PersistentVolume } from './objects.ts';
 import { annotationOf } from './persistent-volume.ts';
-import { NODE_COPIED } from './volume-copies.ts';
+import { copiesOf, NODE_COPIED } from './volume-copies.ts';
 
 /** Annotation of a Node: how the last copy of each volume on its disk ended, as JSON of CopyReport by the volume's name. */
 export const NODE_COPY_REPORTS = 'bramble/copy-reports';
@@ -44,6 +45,19 @@ export function copyTimeOf(node: Node | undefined, copies: string): string | und
 /** The node's report on one of its volumes; empty when it has none. */
 export function copyReportOf(node: Node | undefined, volume: string): CopyReport {
   return textsOf(fieldsOf(jsonAnnotation(node, NODE_COPY_REPORTS))[volume]);
+}
+
+/** How the copies of a volume of either class stand, with the time of the last good one. @param node of a `local` one */
+export function copyStateOf(
+  volume: PersistentVolume | undefined,
+  node: Node | undefined,
+): CopyReport & { readonly time: string | undefined } {
+  const { namespace = '', name = '' } = volume?.spec?.claimRef ?? {};
+  const backup = volume && recordOf(volume)?.backup;
+  if (backup === undefined)
+    return { ...copyReportOf(node, volume?.metadata?.name ?? ''), time: copyTimeOf(node, copiesOf(namespace, name)) };
+  const texts = textsOf(backup);
+  return { ...texts, time: Number.isNaN(Date.parse(texts['time'] ?? '')) ? undefined : texts['time'] };
 }
 
 /** The control board's report; undefined when its release makes none. */

@@ -11,7 +11,7 @@ import {
   VOLUME_NODE,
   type VolumeDisk,
 } from './local-volume.ts';
-import { isMirrored } from './mirror-record.ts';
+import { copyBoards, isMirrored } from './mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, StorageClass } from './objects.ts';
 import {
   annotationOf,
@@ -61,8 +61,7 @@ export function localVolume({ claim, storageClass, node, disk, others }: LocalVo
       annotations: {
         [PROVISIONED_BY]: LOCAL_PROVISIONER,
         [VOLUME_DISK]: disk.id,
-        [VOLUME_CLAIM]: rememberClaim(claim),
-        ...wishes(claim, [COPY_FROM, ...WISHES]),
+        ...firstWishes(claim),
       },
       finalizers: [FOLDER_FINALIZER],
     },
@@ -92,6 +91,11 @@ export function localVolume({ claim, storageClass, node, disk, others }: LocalVo
 
 /** Annotations of a claim that its board needs. Boards may not read claims, so the volume repeats them. */
 const WISHES = [COPY_SCHEDULE, COPY_ASKED];
+
+/** The annotations that a new volume has from its claim. */
+export function firstWishes(claim: PersistentVolumeClaim): Readonly<Record<string, string>> {
+  return { [VOLUME_CLAIM]: rememberClaim(claim), ...wishes(claim, [COPY_FROM, ...WISHES]) };
+}
 
 function wishes(claim: PersistentVolumeClaim, names: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(
@@ -127,7 +131,9 @@ export function whyNoCopies(
 }
 
 /** Why no board can copy the volume; undefined when one can. */
-export function whyNotCopied({ metadata, spec }: PersistentVolume): string | undefined {
+export function whyNotCopied(volume: PersistentVolume): string | undefined {
+  const { metadata, spec } = volume;
+  if (isMirrored(volume)) return undefined;
   if (spec?.local !== undefined && metadata?.labels?.[VOLUME_NODE] !== undefined) return undefined;
   return `Bramble copies only folders on a board's disk, and volume ${metadata?.name} is none`;
 }
@@ -145,12 +151,18 @@ export function freeBytes(disk: VolumeDisk, volumes: readonly PersistentVolume[]
   return Math.max(0, disk.bytes - here.reduce((sum, volume) => sum + parseUnits(sizeOf(volume)), 0));
 }
 
+/** Bytes that the board has not yet promised to volumes of either class. */
+export function freeOn(node: Node, volumes: readonly PersistentVolume[]): number {
+  const [disk, board = ''] = [parseVolumeDisk(annotationOf(node, NODE_DISK)), node.metadata?.name];
+  const isHere = (volume: PersistentVolume): boolean =>
+    volume.metadata?.labels?.[VOLUME_NODE] === board || copyBoards(volume).includes(board);
+  return disk === undefined ? 0 : freeBytes(disk, volumes.filter(isHere));
+}
+
 /** The board with the most room of those that are up and have enough; one that is closed to ordinary pods only if no other has. */
 export function roomiest(all: readonly Node[], volumes: readonly PersistentVolume[], bytes: number): Node | undefined {
   const places = all.flatMap((node) => {
-    const disk = parseVolumeDisk(annotationOf(node, NODE_DISK));
-    const here = volumes.filter(({ metadata }) => metadata?.labels?.[VOLUME_NODE] === node.metadata?.name);
-    const free = disk === undefined ? 0 : freeBytes(disk, here);
+    const free = freeOn(node, volumes);
     const isClosed = isClosedToPods(node);
     return free < bytes || free === 0 || !isConditionTrue(node, 'Ready') ? [] : [{ node, free, isClosed }];
   });

@@ -27,12 +27,38 @@ export const NODE_DELETED = 'bramble/deleted-volumes';
 /** Annotation of a volume: the deleted folder that it begins with. */
 export const VOLUME_RESTORED = 'bramble/restored-from';
 
+/** In the folder of volumes: where deleted ones wait, and notes of the same names on their sizes, claims and DeletedImages. */
+export const TRASH = {
+  folders: '.trash',
+  sizes: '.trash-sizes',
+  claims: '.trash-claims',
+  images: '.trash-images',
+} as const;
+
+/** The name of a deleted volume in the trash. @param folder `namespace_claim` */
+export function trashName(folder: string, deletedMs: number): string {
+  return `${fitName(folder, FOLDER_LENGTH_MAX)}@${new Date(deletedMs).toISOString()}`;
+}
+
+/** Whether trashName() could have made it. No such name leads out of the trash. */
+export function isTrashName(text: string): boolean {
+  return /^[a-z0-9._-]+@[\dTZ:.-]+$/.test(text);
+}
+
+/** A deleted volume of the class `mirrored`: its folder in the trash holds the file `image`. */
+export interface DeletedImage {
+  readonly bytes: number;
+  /** How many copies it had. */
+  readonly wanted: number;
+}
+
 /** A deleted volume whose data is still there. */
 export interface DeletedVolume {
   /** `namespace_claim@time` */
   readonly folder: string;
   /** Its size, as a quantity. */
   readonly storage: string;
+  readonly image?: DeletedImage;
 }
 
 /** A deleted volume as its board describes it when asked. The Node's annotation has no room for this much. */

@@ -1,4 +1,5 @@
 /** The record of a mirrored volume: where its copies are, which of them count, and who writes (../mirror/README.md). */
+import type { CopyReport } from './copy-reports.ts';
 import type { PersistentVolume } from './objects.ts';
 
 /** Provisioner of the class `mirrored`, and the CSI driver that its volumes name. */
@@ -23,21 +24,37 @@ const LABEL_PREFIX = 'mirror.bramble/';
  */
 export type CopyState = 'fresh' | 'stale' | 'partial' | 'retired';
 
-/** One image on one board. */
-export interface MirrorCopy {
-  readonly board: string;
-  /** `id` and `path` of the board's VolumeDisk when the copy was placed. */
+/** `id` and `path` of a board's VolumeDisk when a copy was placed on it. */
+export interface CopyPlace {
   readonly disk: string;
   readonly path: string;
+}
+
+/** One image on one board. */
+export interface MirrorCopy extends CopyPlace {
+  readonly board: string;
   readonly state: CopyState;
   /** When it stopped being fresh, RFC 3339. For people only: no rule reads a clock. */
   readonly staleSince?: string;
+  /** A person moves it away: it is replaced, and retired once no pod on its board uses it. */
+  readonly isLeaving?: true;
 }
 
 /** A board that has a volume open. The session is random, and good for one life of its storage daemon. */
 export interface MirrorWriter {
   readonly board: string;
   readonly session: string;
+  /** For a session that began without the API, and is not in the record yet: the epoch that it continues. */
+  readonly resumes?: number;
+}
+
+/** How the last comparison of the fresh copies ended. */
+export interface MirrorComparison {
+  /** RFC 3339. */
+  readonly time: string;
+  /** Pieces of 1 MiB that were written anew. */
+  readonly mended: number;
+  readonly failure?: string;
 }
 
 /** What all boards agree on about one volume. */
@@ -52,6 +69,12 @@ export interface MirrorRecord {
   /** How many fresh copies there should be. */
   readonly wanted: number;
   readonly copies: readonly MirrorCopy[];
+  /** No pod gets the volume until a board has filled it from a backup. */
+  readonly isFilling?: true | undefined;
+  readonly isCompareAsked?: true | undefined;
+  readonly compared?: MirrorComparison;
+  /** How and when the last backup ended, and when the last good one began. Not on a Node: any board may make the next. */
+  readonly backup?: CopyReport & { readonly ended?: string; readonly time?: string | undefined };
 }
 
 const STATES: ReadonlySet<unknown> = new Set(['fresh', 'stale', 'partial', 'retired']);
@@ -111,6 +134,12 @@ export function boardsWith({ copies }: MirrorRecord, ...states: readonly CopySta
 export function isUsableOn(volume: PersistentVolume, board: string): boolean {
   const record = recordOf(volume);
   return record !== undefined && copyOn(record, board)?.state === (record.content === 'blank' ? 'partial' : 'fresh');
+}
+
+/** The boards that could open the volume now, in the order in which they see to backups. */
+export function openersOf(record: MirrorRecord): readonly string[] {
+  if (record.writer !== undefined) return [record.writer.board];
+  return boardsWith(record, record.content === 'blank' ? 'partial' : 'fresh');
 }
 
 /** Boards that have a copy of the volume, by its labels. */

@@ -30,6 +30,8 @@ export interface CopyNote {
   readonly session: string;
   /** Boards that had copies when the note was written. */
   readonly boards: readonly string[];
+  /** On the board that wrote last: the record as it stored it last. */
+  readonly record?: MirrorRecord;
 }
 
 /** The next record, or why there is none. */
@@ -60,15 +62,41 @@ export function open(seen: SeenRecord, writer: MirrorWriter, note: CopyNote): Ve
   return { ...marked, epoch: nextEpoch(seen), writer, content: 'unclean' };
 }
 
-/** Why a session is not the writer any more; undefined while it is. */
-export function whyFenced(seen: Omit<SeenRecord, 'now'>, { session }: MirrorWriter): string | undefined {
+/**
+ * Without the API: the record that the last writer may continue, once every other copy has agreed (whyNoResume) and was made
+ * identical. All copies must be fresh in it: a swap that calls another one fresh may have been stored after the note.
+ */
+export function resume(note: CopyNote | undefined): Verdict {
+  const { record } = note ?? {};
+  if (record === undefined) return 'this board was not the last to write to it';
+  if (record.isFilling === true) return 'it is not yet filled from its backup';
+  const isWhole = boardsWith(record, 'stale', 'partial').length === 0 && boardsWith(record, 'fresh').length > 1;
+  return isWhole ? record : 'not all of its copies were fresh';
+}
+
+/** Why a board must not lend its copy to a writer that continues an epoch; undefined when no later writer has used it. */
+export function whyNoResume(note: CopyNote | undefined, { board, resumes = 0 }: MirrorWriter): string | undefined {
+  if (note === undefined || note.holds === 0 || !note.boards.includes(board)) return 'its copy is not whole';
+  return note.promised <= resumes ? undefined : 'the volume has had another writer since';
+}
+
+/** The note of a copy that is lent so. Its session is no other copy's: the record may say `clean` while the copies differ. */
+export function resumedNote({ promised, holds, boards }: CopyNote, unique: string): CopyNote {
+  return { promised, holds, boards, session: unique };
+}
+
+/** Why a session is not the writer any more; undefined while it is, or while nobody has opened the volume that it resumed. */
+export function whyFenced(seen: Omit<SeenRecord, 'now'>, writer: MirrorWriter): string | undefined {
+  const { record } = seen;
   if (isInDoubt(seen)) return IN_DOUBT;
-  return seen.record.writer?.session === session ? undefined : 'the volume was taken from this board';
+  const isResumed = writer.resumes === record.epoch && copyOn(record, writer.board)?.state === 'fresh';
+  return isResumed || record.writer?.session === writer.session ? undefined : 'the volume was taken from this board';
 }
 
 /**
  * The writer's word on another board's copy. `stale` comes before the first write that is acknowledged without the copy, and
- * is stored even if the record says so already: that defeats a `fresh` which is still on its way.
+ * is stored even if the record says so already: that defeats a `fresh` which is still on its way. The first word of a
+ * resumed session also puts its name into the record.
  */
 export function mark(seen: SeenRecord, writer: MirrorWriter, board: string, state: CopyState): Verdict {
   const was = copyOn(seen.record, board)?.state;
@@ -76,7 +104,9 @@ export function mark(seen: SeenRecord, writer: MirrorWriter, board: string, stat
   if (why !== undefined) return why;
   if (state !== 'stale' && (was === undefined || was === 'retired')) return `${board} has no copy any more`;
   const isKept = state === 'stale' && was !== 'fresh';
-  return { ...withState(seen.record, isKept ? [] : [board], state, seen.now), epoch: nextEpoch(seen) };
+  const marked = withState(seen.record, isKept ? [] : [board], state, seen.now);
+  const named = { board: writer.board, session: writer.session };
+  return { ...marked, epoch: nextEpoch(seen), writer: named, content: 'unclean' };
 }
 
 /** Ends a session: by the writer after its daemon has ended, or by the controller (unclean) when the writer's board is lost. */
@@ -168,6 +198,11 @@ export function acceptLoss(seen: SeenRecord, board: string): Verdict {
 /** The note of a copy that has every write which this record's writer has acknowledged. */
 export function freshNote(record: MirrorRecord, session: string): CopyNote {
   return { ...partialNote(record), holds: record.epoch, session };
+}
+
+/** The writer's own note. */
+export function writerNote(record: MirrorRecord, session: string): CopyNote {
+  return { ...freshNote(record, session), record };
 }
 
 /** The note of a copy that is about to be filled or repaired. */

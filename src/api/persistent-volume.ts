@@ -13,6 +13,9 @@ import { compareQuantity } from './quantity.ts';
 import { matchesLabels, selectorOf } from './selector.ts';
 import { textOrder } from './text-order.ts';
 
+/** Follows a claim's name in the `claimRef` of a volume that `bramble claim convert` is still filling, so that no claim gets it. */
+export const CONVERTING = '.being-converted';
+
 /** What binder, scheduler and kubelet must see alike in claims and volumes (component-helpers storage/volume). */
 
 /** Annotations by which the parts that bind and provision talk to each other. */

@@ -1,4 +1,5 @@
 import { conditionOf } from '../api/condition.ts';
+import { isMirrored } from '../api/mirror-record.ts';
 import { isDeleting } from '../api/object-facts.ts';
 import type { KubeObject, Node, PersistentVolume, Pod } from '../api/objects.ts';
 import { isPodTerminal } from '../api/pod-facts.ts';
@@ -52,9 +53,12 @@ export const OWN_PODS: SavedKind = {
   },
 };
 
-/** Whether a volume may be mounted on an old word of the API's. Any other may have been attached to another board since. */
+/**
+ * Whether a volume may be mounted on an old word of the API's. A mirrored one asks its other copies. Any other may have been
+ * attached to another board since.
+ */
 export function needsNoAttaching(volume: PersistentVolume): boolean {
-  return isOnOneBoard(volume) || volume.spec?.nfs !== undefined;
+  return isOnOneBoard(volume) || volume.spec?.nfs !== undefined || isMirrored(volume);
 }
 
 /** The object without its version, so that the API's next word replaces it whatever version that has. */

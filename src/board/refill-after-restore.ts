@@ -6,6 +6,7 @@ import { pause } from '../process/pause.ts';
 import { listClaimCopies } from '../shelf/claims/claim-copies.ts';
 import { readClaimObjects } from '../shelf/claims/claim-list.ts';
 import { placeOf } from '../shelf/claims/claim-place.ts';
+import { freeClaim, hasLostAllDisks } from '../shelf/claims/free-claim.ts';
 import { canRefillInPlace, refillInPlace } from '../shelf/claims/refill-claims.ts';
 import type { Keeper } from './store-copy-report.ts';
 
@@ -29,12 +30,15 @@ export async function refillAfterRestore(
     const objects = await readClaimObjects(client);
     for (const claim of objects.claims) {
       const { namespace = '', name = '' } = claim.metadata ?? {};
-      const { volume, node, isUp } = placeOf(claim, objects);
-      if (!isUp || volume === undefined || node === undefined || !canRefillInPlace(volume, node)) continue;
+      const { volume, node, isUp, mirror } = placeOf(claim, objects);
+      if (volume === undefined) continue;
+      const isLost = mirror ? hasLostAllDisks(mirror.record, objects.nodes) : isUp && canRefillInPlace(volume, node);
+      if (!isLost) continue;
       if (clock.monotonicMs() - (withoutCopy.get(volume.metadata?.name) ?? -Infinity) < ASK_AGAIN_MS) continue;
       try {
         const copy = (await listClaimCopies(client, namespace, name)).at(-1);
         if (copy === undefined) withoutCopy.set(volume.metadata?.name, clock.monotonicMs());
+        else if (node === undefined) await freeClaim(client, name, { namespace, fromCopy: true });
         else await refillInPlace(client, volume, node, copy.name);
       } catch (error) {
         log.warn('a claim is not filled yet', { claim: `${namespace}/${name}`, error });

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { copyLabel } from '../api/mirror-record.ts';
 import { ensureServingCertificate, runKubeletCertificates } from '../bootstrap/kubelet-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { dnsServiceAddress } from '../bootstrap/publish.ts';
@@ -7,7 +8,8 @@ import type { Runtime } from '../host/cri/cri.ts';
 import { type LoadBalancerOptions, runLoadBalancer } from '../network/load-balancer/run-load-balancer.ts';
 import type { NetworkOptions } from '../network/run-network.ts';
 import { createEventRecorder } from '../client/event-recorder.ts';
-import { nodes, serviceCidrs, services } from '../client/resources.ts';
+import { createInformer } from '../client/informer.ts';
+import { nodes, persistentVolumes, serviceCidrs, services } from '../client/resources.ts';
 import { HealthMetrics } from '../health/health-metrics.ts';
 import { runHealth } from '../health/run-health.ts';
 import { readStoreState } from '../health/store-state.ts';
@@ -87,6 +89,11 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
     onView: (view) => autonomy.reportFrom(() => view.pods()),
     guardPod: async (pod, addresses, stop) => policies.guard(pod, addresses, stop),
   };
+  const mirroredVolumes = createInformer(client, persistentVolumes, {
+    labelSelector: copyLabel(config.name),
+    clock,
+    log,
+  });
   const control =
     config.role === 'control' ? (await import('./control-duties.ts')).controlDuties(board, RUN_DIR) : undefined;
   try {
@@ -108,10 +115,14 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
         },
         { run: async (stop) => network(board, saving, parts.runtime, { ...shared, rulesLost }, stop) },
         {
-          run: async (stop) => runProvisioner({ ...volumeOptions(board, parts.runtime), client, control }, stop),
+          run: async (stop) =>
+            runProvisioner({ ...volumeOptions(board, parts.runtime), client, control, mirroredVolumes }, stop),
         },
         ...(control === undefined ? [] : [control]),
-        { run: async (stop) => runMirrorUnit({ client, board: config.name, clock, log: log.part('mirror') }, stop) },
+        {
+          run: async (stop) =>
+            runMirrorUnit({ informer: mirroredVolumes, dataDir: files.data, clock, log: log.part('mirror') }, stop),
+        },
         ...addressWatch(board),
         { run: async (stop) => runMaintenance({ board, client, listen: MAINTENANCE, root: '/' }, stop) },
         {

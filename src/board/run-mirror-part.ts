@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { MIRROR_RUN_DIR } from '../api/mirror-record.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { MIRROR_PORT } from '../mirror/board-calls.ts';
+import { knownFileIn } from '../mirror/mirror-unit.ts';
 import { runMirror } from '../mirror/run-mirror.ts';
 import { systemClock } from '../process/clock.ts';
 import { runTogether } from '../process/run-together.ts';
@@ -22,7 +23,7 @@ export async function runMirrorPart(board: Board, signal: AbortSignal): Promise<
     caFile: join(files.pki, 'ca.crt'),
   };
   // Every address: the board's own may change, and this part must not restart for it.
-  const place = { host: '0.0.0.0', port: MIRROR_PORT, runDir: MIRROR_RUN_DIR };
+  const place = { host: '0.0.0.0', port: MIRROR_PORT, runDir: MIRROR_RUN_DIR, knownFile: knownFileIn(files.data) };
   const options = { ...place, client, board: config.name, identity, clock: systemClock, log };
   await runTogether([servers, { run: async (stop) => runMirror(options, stop) }], signal).finally(() => client.close());
 }

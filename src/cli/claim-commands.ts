@@ -3,6 +3,8 @@ import type { ApiClient } from '../client/api-client.ts';
 import { acceptClaimLoss } from '../shelf/claims/accept-loss.ts';
 import { copyClaim, listClaimCopies } from '../shelf/claims/claim-copies.ts';
 import { type ClaimSummary, readClaimObjects, summarizeClaims } from '../shelf/claims/claim-list.ts';
+import { compareClaim } from '../shelf/claims/compare-claim.ts';
+import { convertClaim } from '../shelf/claims/convert-claim.ts';
 import { type DeletedClaim, listDeleted } from '../shelf/claims/deleted-claims.ts';
 import { freeClaim } from '../shelf/claims/free-claim.ts';
 import { moveClaim } from '../shelf/claims/move-claim.ts';
@@ -17,6 +19,7 @@ interface Flags extends ClusterFlags {
   readonly json?: boolean;
   readonly fromCopy?: boolean;
   readonly to?: string;
+  readonly from?: string;
   readonly board?: string;
 }
 
@@ -46,7 +49,15 @@ export function registerClaimCommands(program: Command): void {
     .option('--to <board>', 'the board that gets the copy (default: the one with the most room)');
   add('move <claim>', 'move the data to another board; its pods stop meanwhile', async (client, name, scope) =>
     moveClaim(client, name, { ...scope, progress: createProgress(process.stdout) }),
-  ).option('--to <board>', 'the board that gets the data (default: the one with the most room)');
+  )
+    .option('--to <board>', 'the board that gets the data (default: the one with the most room)')
+    .option('--from <board>', "for a mirrored claim, the board whose copy goes (default: the pod's)");
+  add(
+    'convert <claim>',
+    'give a claim another class, such as mirrored or local; its pods stop for the last changes',
+    async (client, name, scope) => convertClaim(client, name, { ...scope, progress: createProgress(process.stdout) }),
+  ).requiredOption('--to <class>', 'the class that it gets');
+  add('compare <claim>', 'compare the copies of a mirrored claim now, and mend them', compareClaim);
   add(
     'restore <claim[@time]>',
     'take back a claim that was deleted in the last days, with its data',

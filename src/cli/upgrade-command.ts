@@ -1,4 +1,6 @@
 import type { Command } from 'commander';
+import { systemClock } from '../process/clock.ts';
+import { untilFreshElsewhere } from '../shelf/lifecycle/drain-board.ts';
 import { openBoards } from '../shelf/lifecycle/open-boards.ts';
 import { readRelease } from '../shelf/lifecycle/release.ts';
 import { upgrade, upgradeBack } from '../shelf/lifecycle/upgrade.ts';
@@ -10,6 +12,8 @@ interface UpgradeFlags extends RolloutFlags {
   readonly back?: true;
   readonly without?: string;
 }
+
+const REPAIR_MS = 600_000;
 
 /** Adds `bramble upgrade`. */
 export function registerUpgradeCommand(program: Command): void {
@@ -24,6 +28,10 @@ export function registerUpgradeCommand(program: Command): void {
         ...rolloutOptions(flags),
         without: flags.without?.split(',') ?? [],
         isDryRun: flags.dryRun === true,
+        untilSpare: async (board: string) =>
+          withCluster(flags, 'upgrade', async (client) =>
+            untilFreshElsewhere(client, board, { timeoutMs: REPAIR_MS, clock: systemClock }),
+          ),
       };
       const releases = await Promise.all(paths.map(readRelease));
       const boards = await withCluster(flags, 'upgrade', openBoards);

@@ -1,4 +1,4 @@
-/** The requests that this part answers: of other boards, and of its own kubelet. */
+/** The requests that this part answers: of other boards, and of its own agent. */
 import type { Socket } from 'node:net';
 import { answerByLine } from '../wire/line-call.ts';
 import type { Replica } from './replica.ts';
@@ -23,7 +23,12 @@ export async function answerBoard(socket: Socket, caller: string, keeperOf: Keep
       case 'ping':
         return request['link'] === undefined ? '' : linked().id;
       case 'link': {
-        const { replica, session } = await keeper.lend(caller, String(request['session']));
+        const resumes = typeof request['resumes'] === 'number' ? { resumes: request['resumes'] } : {};
+        const { replica, session } = await keeper.lend({
+          board: caller,
+          session: String(request['session']),
+          ...resumes,
+        });
         lent = replica;
         return { link: replica.id, session };
       }
@@ -42,12 +47,26 @@ export async function answerBoard(socket: Socket, caller: string, keeperOf: Keep
   else lent.serve(socket);
 }
 
-/** Answers one request of the kubelet (../kubelet/volumes/mirrored-volume.ts). */
-export async function answerKubelet(socket: Socket, keeperOf: KeeperOf): Promise<void> {
-  const answer = async ({ op, volume, namespace, name, uid }: Readonly<Record<string, unknown>>): Promise<unknown> =>
-    op === 'mount'
-      ? keeperOf(volume).mount({ namespace: String(namespace), name: String(name), uid: String(uid) })
-      : keeperOf(volume).unmount(String(uid));
-  await answerByLine(socket, answer, AbortSignal.timeout(REQUEST_MS));
-  socket.destroySoon();
+/** Answers one request of the agent (../host/mirror-part.ts). A hold lasts until the agent hangs up. */
+export async function answerAgent(socket: Socket, keeperOf: KeeperOf): Promise<void> {
+  let isHeld = false;
+  const answer = async ({ op, volume, namespace, name, uid }: Readonly<Record<string, unknown>>): Promise<unknown> => {
+    const keeper = keeperOf(volume);
+    switch (op) {
+      case 'mount':
+        return keeper.mount({ namespace: String(namespace), name: String(name), uid: String(uid) });
+      case 'unmount':
+        return keeper.unmount(String(uid));
+      case 'hold':
+      case 'snapshot':
+        isHeld = true;
+        return keeper.hold(socket, op === 'snapshot');
+      case 'filled':
+        return keeper.filled();
+      default:
+        throw new Error('the request is unknown');
+    }
+  };
+  if ((await answerByLine(socket, answer, AbortSignal.timeout(REQUEST_MS))) && isHeld) socket.resume();
+  else socket.destroySoon();
 }

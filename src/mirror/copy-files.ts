@@ -1,10 +1,10 @@
-import { mkdir, open, readFile, rm, stat } from 'node:fs/promises';
+import { constants, link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { MirrorCopy } from '../api/mirror-record.ts';
+import { TRASH } from '../api/local-volume.ts';
+import type { CopyPlace } from '../api/mirror-record.ts';
 import type { CopyNote } from '../api/mirror-rules.ts';
 import { syncFolder } from '../host/disk.ts';
 import { exec, execAny } from '../host/exec.ts';
-import { writeFileAtomic } from '../host/file.ts';
 
 const SLOW_CARD_MS = 10 * 60_000;
 const BLOCK_BYTES = 4096;
@@ -14,13 +14,16 @@ const BLOCK_COUNT_AT = 1024 + 4;
 /** One copy on this board's disk: `.mirrors/<volume>/image` and `note.json` in the folder of volumes. */
 export class CopyFiles {
   readonly image: string;
-  readonly #copy: MirrorCopy;
+  /** For a snapshot's old blocks. */
+  readonly snapshot: string;
+  readonly #copy: CopyPlace;
   readonly #dir: string;
 
-  constructor(volume: string, copy: MirrorCopy) {
+  constructor(volume: string, copy: CopyPlace) {
     this.#copy = copy;
     this.#dir = join(copy.path, '.mirrors', volume);
     this.image = join(this.#dir, 'image');
+    this.snapshot = join(this.#dir, 'snapshot');
   }
 
   /** Whether the disk on which the copy was placed is mounted where it was, and can be read. */
@@ -39,9 +42,25 @@ export class CopyFiles {
     }
   }
 
-  /** Settles when the note would outlive a pulled plug. */
+  /** Settles when the note would outlive a pulled plug. Two files take turns, so that a full disk takes a note too. */
   async writeNote(note: CopyNote): Promise<void> {
-    await writeFileAtomic(join(this.#dir, 'note.json'), JSON.stringify(note));
+    const [current = '', spare = '', old = ''] = ['json', 'spare', 'old'].map((end) => join(this.#dir, `note.${end}`));
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
+    {
+      await using file = await open(spare, constants.O_WRONLY | constants.O_CREAT, 0o600);
+      const text = JSON.stringify(note);
+      await file.writeFile(text);
+      await file.truncate(Buffer.byteLength(text));
+      await file.datasync();
+    }
+    await rm(old, { force: true });
+    const hasOld = await link(current, old).then(
+      () => true,
+      () => false,
+    );
+    await rename(spare, current);
+    if (hasOld) await rename(old, spare);
+    await syncFolder(this.#dir);
   }
 
   /** Makes the image, or makes it larger. All its room is taken now, so that a full disk fails no write later. */
@@ -51,15 +70,34 @@ export class CopyFiles {
     if (size >= bytes) return;
     await mkdir(this.#dir, { recursive: true, mode: 0o700 });
     await using file = await open(this.image, 'a', 0o600);
-    const { code, stderr } = await execAny(['fallocate', '--length', String(bytes), this.image], {
-      timeoutMs: SLOW_CARD_MS,
-    });
-    if (code !== 0) {
+    await this.reserve(this.image, bytes).catch(async (error: unknown) => {
       await file.truncate(size);
-      throw new Error(`no room for ${bytes} bytes in ${this.#copy.path}: ${stderr.trim()}`);
-    }
+      throw error;
+    });
     await file.sync();
+    await this.syncFolders();
+  }
+
+  /** Takes all the room of a file on this disk. @throws Error that names the cause */
+  async reserve(file: string, bytes: number): Promise<void> {
+    const { path } = this.#copy;
+    const { code, stderr } = await execAny(['fallocate', '--length', String(bytes), file], { timeoutMs: SLOW_CARD_MS });
+    if (code === 0) return;
+    const hasTrash = (await readdir(join(path, TRASH.folders)).catch(() => [])).length > 0;
+    const hint = hasTrash ? `; deleted claims take room for three days, in ${join(path, TRASH.folders)}` : '';
+    throw new Error(`no room for ${bytes} bytes in ${path}: ${stderr.trim()}${hint}`);
+  }
+
+  async syncFolders(): Promise<void> {
     for (const folder of ['.', '..', '../..']) await syncFolder(join(this.#dir, folder));
+  }
+
+  /** Writes whole blocks past the storage daemon. No write of its own may be under way. */
+  async overwrite(offset: number, data: Buffer): Promise<void> {
+    await using file = await open(this.image, 'r+');
+    const { bytesWritten } = await file.write(data, 0, data.length, offset);
+    if (bytesWritten < data.length) throw new Error('the disk took only part of a piece');
+    await file.datasync();
   }
 
   /** Makes a new image with an empty file system. */

@@ -3,6 +3,7 @@ import type { EventRecorder } from '../client/event-recorder.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import type { CallBoard } from './board-calls.ts';
+import type { KnownCopies } from './known-copies.ts';
 
 /** What all volumes of a board work with. */
 export interface MirrorContext {
@@ -12,6 +13,8 @@ export interface MirrorContext {
   /** In memory: sockets, mounts, and which pods use them. */
   readonly runDir: string;
   readonly call: CallBoard;
+  /** For the time without the API. */
+  readonly known: Pick<KnownCopies, 'now'>;
   readonly recorder: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly log: Log;

@@ -17,6 +17,9 @@ import {
 /** Name of the one export of each storage daemon. */
 export const EXPORT_NAME = 'image';
 
+/** The server's disk has failed a request. */
+export class DiskError extends Error {}
+
 interface Waiting {
   readonly replyBytes: number;
   readonly resolve: (data: Buffer) => void;
@@ -108,7 +111,7 @@ export class NbdClient {
       const cookie = Number(reply.readBigUInt64BE(8));
       const waiting = this.#waiting.get(cookie);
       if (reply.readUInt32BE(0) !== REPLY_MAGIC || waiting === undefined) throw new Error('its reply makes no sense');
-      if (reply.readUInt32BE(4) !== 0) throw new Error(`its disk answers with error ${reply.readUInt32BE(4)}`);
+      if (reply.readUInt32BE(4) !== 0) throw new DiskError(`its disk answers with error ${reply.readUInt32BE(4)}`);
       waiting.resolve(await read(waiting.replyBytes));
       this.#waiting.delete(cookie);
     }

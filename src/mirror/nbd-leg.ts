@@ -19,13 +19,17 @@ export interface Leg {
   flush(): Promise<void>;
 }
 
+export interface ReadableLeg extends Leg {
+  read(offset: number, length: number): Promise<Buffer>;
+}
+
 const OPTION_REPLY_MAGIC = Buffer.from('0003e889045565a9', 'hex');
 const UNSUPPORTED = 2 ** 31 + 1;
 const OPTION_BYTES_MAX = 4096;
 const EIO = 5;
 
-/** Serves a leg to the board's own storage daemon, until that hangs up. Reads fail: they belong to the first leg. */
-export async function serveLeg(stream: Duplex, bytes: number, leg: Leg): Promise<void> {
+/** Serves a leg to the board's own storage daemon, until that hangs up. It reads only what the first leg could not. */
+export async function serveLeg(stream: Duplex, bytes: number, leg: ReadableLeg): Promise<void> {
   const read = byteReader(stream);
   await negotiate(stream, read);
   stream.write(Buffer.concat([bigEndian(bytes, 8), bigEndian(CAN_FLUSH, 2)]));
@@ -35,10 +39,14 @@ export async function serveLeg(stream: Duplex, bytes: number, leg: Leg): Promise
     if (request.readUInt32BE(0) !== REQUEST_MAGIC || length > PAYLOAD_BYTES_MAX)
       throw new Error('it is no NBD request');
     if (command === COMMAND.disconnect) return void stream.end();
-    const reply = (error: number): void =>
-      void stream.write(Buffer.concat([bigEndian(REPLY_MAGIC, 4), bigEndian(error, 4), request.subarray(8, 16)]));
-    const answer = (work: Promise<void>): void => void work.then(reply.bind(null, 0), reply.bind(null, EIO));
-    if (command === COMMAND.write) answer(leg.write(Number(request.readBigUInt64BE(16)), await read(length)));
+    const [cookie, offset] = [request.subarray(8, 16), Number(request.readBigUInt64BE(16))];
+    const reply = (error: number, data: Buffer | void): void =>
+      void stream.write(
+        Buffer.concat([bigEndian(REPLY_MAGIC, 4), bigEndian(error, 4), cookie, ...(data ? [data] : [])]),
+      );
+    const answer = (work: Promise<Buffer | void>): void => void work.then(reply.bind(null, 0), () => reply(EIO));
+    if (command === COMMAND.write) answer(leg.write(offset, await read(length)));
+    else if (command === COMMAND.read) answer(leg.read(offset, length));
     else if (command === COMMAND.flush) answer(leg.flush());
     else reply(EIO);
   }

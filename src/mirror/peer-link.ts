@@ -26,7 +26,7 @@ export class PeerLink implements Link {
   static async open(
     context: MirrorContext,
     board: string,
-    request: { readonly volume: string; readonly session: string; readonly bytes: number },
+    request: { readonly volume: string; readonly session: string; readonly bytes: number; readonly resumes?: number },
   ): Promise<PeerLink> {
     await ask(context, board, { op: 'ping', volume: request.volume }, PING_MS);
     const { result, socket } = await context.call(board, { op: 'link', ...request }, WORK_MS);
@@ -55,6 +55,10 @@ export class PeerLink implements Link {
     this.ended = nbd.ended;
   }
 
+  async read(offset: number, length: number): Promise<Buffer> {
+    return this.#watched(this.#nbd.read(offset, length));
+  }
+
   async write(offset: number, data: Buffer): Promise<void> {
     return this.#watched(this.#nbd.write(offset, data));
   }
@@ -81,7 +85,7 @@ export class PeerLink implements Link {
     return ask(this.#context, this.#board, { ...request, ...this.#names }, timeoutMs);
   }
 
-  async #watched(request: Promise<void>): Promise<void> {
+  async #watched<T>(request: Promise<T>): Promise<T> {
     if (!this.#isWatching) void this.#watch().catch((error: Error) => this.#nbd.close(error));
     return request;
   }

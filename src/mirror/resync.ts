@@ -1,19 +1,11 @@
 import { type BlockSet, PIECE_BYTES, type Range } from './block-set.ts';
-import type { NbdClient } from './nbd-client.ts';
 import type { PeerCopy } from './peer-copy.ts';
-import type { PeerLink } from './peer-link.ts';
-import { pieceHashes, STRETCH_BYTES } from './piece-hashes.ts';
+import type { CompareOptions } from './compare.ts';
+import { pieceHashes, stretchesOf, UNREADABLE } from './piece-hashes.ts';
 
 /** What one resync works with. */
-export interface ResyncOptions {
+export interface ResyncOptions extends CompareOptions {
   readonly peer: PeerCopy;
-  readonly link: PeerLink;
-  /** Our own image, by name and by connection. */
-  readonly image: string;
-  readonly reader: NbdClient;
-  readonly bytes: number;
-  /** Runs work while no write is under way. */
-  readonly quiet: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
 /** Writes wait for the last pass. It begins when this little is left; each pass before doubles that, to outrun a busy pod. */
@@ -54,13 +46,15 @@ export async function resync(options: ResyncOptions): Promise<number> {
 
 /** Reads all that both copies hold, and writes only the pieces that differ. */
 async function sendDifferences(options: ResyncOptions): Promise<number> {
-  const { link, image, reader, bytes } = options;
+  const { link, files, connect, bytes } = options;
   let sent = 0;
-  for (let offset = 0; offset < bytes; offset += STRETCH_BYTES) {
-    const stretch = { offset, length: Math.min(STRETCH_BYTES, bytes - offset) };
-    const [ours, theirs] = await Promise.all([pieceHashes(image, reader, stretch), link.hashes(stretch)]);
+  for (const stretch of stretchesOf(bytes)) {
+    const { offset } = stretch;
+    const [ours, theirs] = await Promise.all([pieceHashes(files.image, connect, stretch), link.hashes(stretch)]);
     const differing = ours.flatMap((hash, index) =>
-      hash === theirs[index] ? [] : [{ offset: offset + index * PIECE_BYTES, length: PIECE_BYTES }],
+      hash !== UNREADABLE && hash === theirs[index]
+        ? []
+        : [{ offset: offset + index * PIECE_BYTES, length: PIECE_BYTES }],
     );
     sent += await send(options, differing.values());
   }
@@ -69,7 +63,8 @@ async function sendDifferences(options: ResyncOptions): Promise<number> {
   return sent;
 }
 
-async function send({ link, reader }: ResyncOptions, ranges: IterableIterator<Range>): Promise<number> {
+async function send({ link, connect }: ResyncOptions, ranges: IterableIterator<Range>): Promise<number> {
+  const reader = connect();
   let sent = 0;
   const work = async (): Promise<void> => {
     for (const { offset, length } of ranges) {
@@ -77,6 +72,6 @@ async function send({ link, reader }: ResyncOptions, ranges: IterableIterator<Ra
       sent += length;
     }
   };
-  await Promise.all(Array.from({ length: COPIES_AT_ONCE }, work));
+  await Promise.all(Array.from({ length: COPIES_AT_ONCE }, work)).finally(() => reader.close());
   return sent;
 }

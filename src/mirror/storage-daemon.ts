@@ -2,9 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Range } from './block-set.ts';
 import { EXPORT_NAME, NbdClient } from './nbd-client.ts';
 
 const PROGRAM = 'qemu-storage-daemon';
+const SECTOR_BYTES = 512;
 const START_MS = 30_000;
 /** A write under way may have to wait until a lost peer is marked stale. */
 const STOP_MS = 10_000;
@@ -23,6 +25,16 @@ export interface DaemonOptions {
    * the socket `leg` and need both; and the image by NBD, read-only, for repairs.
    */
   readonly role: 'copy' | 'writer';
+  /** Told of a read that the image's disk has failed. The second leg is asked for those bytes then. */
+  readonly onReadError?: (range: Range) => void;
+}
+
+/** A line of the monitor (QMP). */
+interface Message {
+  readonly return?: unknown;
+  readonly error?: { readonly desc: string };
+  readonly event?: string;
+  readonly data?: Readonly<Record<string, unknown>>;
 }
 
 /** One process of QEMU's storage daemon, which does all reading and writing of one image. */
@@ -32,17 +44,21 @@ export class StorageDaemon {
   readonly #child: ChildProcess;
   readonly #socket: string;
   readonly #exited: Promise<number | null>;
-  readonly #started = Promise.withResolvers<void>();
+  /** The monitor answers commands in their order. */
+  readonly #asked: ((answer: Message) => void)[] = [];
+  #onExportGone: (() => void) | undefined;
   #hasFailedRequest = false;
 
   /** @throws Error with the daemon's own words */
   static async start(options: DaemonOptions): Promise<StorageDaemon> {
     const daemon = new StorageDaemon(options);
     const timer = setTimeout(() => void daemon.kill(), START_MS);
-    const failure = await Promise.race([daemon.#started.promise, daemon.trouble]).finally(() => clearTimeout(timer));
+    // The monitor answers once all options are carried out.
+    const failure = await daemon.command('qmp_capabilities', {}).catch((error: Error) => error);
+    clearTimeout(timer);
     if (failure === undefined) return daemon;
     await daemon.kill();
-    throw new Error(failure.why);
+    throw failure;
   }
 
   private constructor(options: DaemonOptions) {
@@ -58,15 +74,35 @@ export class StorageDaemon {
     void this.#exited.then(() =>
       trouble.resolve({ why: `${PROGRAM} ended: ${said.trim() || 'killed'}`, isDisk: false }),
     );
-    // The monitor (QMP) answers once all options are carried out, and then reports each failed request of a leg.
-    child.stdin.on('error', () => undefined).write('{"execute":"qmp_capabilities"}\n');
+    child.stdin.on('error', () => undefined);
     createInterface({ input: child.stdout }).on('line', (line) => {
-      if (line.startsWith('{"return"')) this.#started.resolve();
-      if (!line.includes('"QUORUM_')) return;
+      const message = parseMessage(line);
+      const { event = '', data = {} } = message;
+      if ('return' in message || 'error' in message) this.#asked.shift()?.(message);
+      if (event === 'BLOCK_EXPORT_DELETED') this.#onExportGone?.();
+      if (!event.startsWith('QUORUM_')) return;
+      const [isImage, isRead] = [data['node-name'] === 'image', data['type'] === 'read'];
+      const [offset = 0, length = 0] = ['sector-num', 'sectors-count'].map((key) => Number(data[key]) * SECTOR_BYTES);
+      if (isImage && isRead) return options.onReadError?.({ offset, length });
       this.#hasFailedRequest = true;
-      const isDisk = line.includes('"node-name": "image"');
+      const isDisk = isImage || isRead;
       trouble.resolve({ why: isDisk ? 'the disk of this board fails' : 'a write failed', isDisk });
     });
+  }
+
+  /** Carries out a command of the monitor. @throws Error with the daemon's own words */
+  async command(execute: string, given: object): Promise<void> {
+    const answer = new Promise<Message>((resolve) => this.#asked.push(resolve));
+    this.#child.stdin?.write(`${JSON.stringify({ execute, arguments: given })}\n`);
+    const { error } = await Promise.race([answer, this.trouble.then(({ why }) => ({ error: { desc: why } }))]);
+    if (error !== undefined) throw new Error(error.desc);
+  }
+
+  /** Ends an export, and waits until it is gone. One at a time. */
+  async removeExport(id: string): Promise<void> {
+    const gone = new Promise<void>((resolve) => (this.#onExportGone = resolve));
+    await this.command('block-export-del', { id, mode: 'hard' });
+    await Promise.race([gone, this.trouble]);
   }
 
   /** Where its NBD server listens. */
@@ -94,6 +130,14 @@ export class StorageDaemon {
   }
 }
 
+function parseMessage(line: string): Message {
+  try {
+    return JSON.parse(line) as Message;
+  } catch {
+    return {}; // the last line of a daemon that was killed
+  }
+}
+
 function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
   const files = daemonFiles(dir);
   const option = (name: string, value: object): string[] => [`--${name}`, JSON.stringify(value)];
@@ -106,9 +150,9 @@ function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
   const common = [
     '--chardev=stdio,id=monitor,signal=off',
     '--monitor=chardev=monitor',
-    ...option('blockdev', { ...file, 'node-name': 'image' }),
+    ...option('blockdev', { ...file, 'node-name': 'file' }),
   ];
-  if (role === 'copy') return [...common, ...exporting('image', true)];
+  if (role === 'copy') return [...common, ...exporting('file', true)];
   const quorum = { children: ['image', 'leg'], 'vote-threshold': 2, 'read-pattern': 'fifo' };
   const fuse = { mountpoint: files.disk, writable: true, 'allow-other': 'off' };
   return [
@@ -116,6 +160,8 @@ function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
     // A node of its own: NBD does not share one with FUSE, which claims the right to resize it.
     ...option('blockdev', { ...file, 'node-name': 'reader', 'read-only': true, locking: 'off' }),
     ...exporting('reader', false),
+    // A snapshot puts its filter between these two (snapshot.ts).
+    ...option('blockdev', { driver: 'raw', 'node-name': 'image', file: 'file' }),
     ...option('blockdev', { driver: 'nbd', 'node-name': 'leg', server: { type: 'unix', path: files.leg } }),
     ...option('blockdev', { driver: 'quorum', 'node-name': 'both', ...quorum }),
     ...option('export', { type: 'fuse', id: 'fuse', 'node-name': 'both', ...fuse }),

@@ -1,15 +1,22 @@
+import type { Duplex } from 'node:stream';
 import { errorText } from '../api/error-text.ts';
-import { boardsWith, copyOn } from '../api/mirror-record.ts';
+import { boardsWith, copyOn, type MirrorWriter } from '../api/mirror-record.ts';
 import { type CopyNote, isInDoubt, remove, settle, whyFenced } from '../api/mirror-rules.ts';
 import { isDeleting } from '../api/object-facts.ts';
 import type { ObjectReference, PersistentVolume } from '../api/objects.ts';
+import { sizeOf } from '../api/persistent-volume.ts';
+import { parseUnits } from '../api/quantity.ts';
+import { StatusError } from '../api/status.ts';
 import { Doorbell } from '../process/doorbell.ts';
 import { Turns } from '../process/turns.ts';
+import { Comparisons } from './comparisons.ts';
 import { ask, type MirrorContext, type Tell } from './mirror-context.ts';
-import { type Look, OwnCopy } from './own-copy.ts';
+import { type Loan, type Look, OwnCopy } from './own-copy.ts';
 import { RecordStore, Refusal } from './record-store.ts';
 import { Repairs } from './repairs.ts';
 import type { Replica } from './replica.ts';
+import { putAway } from './trash.ts';
+import { VolumeHolds } from './volume-holds.ts';
 import { type VolumeUser, VolumeUsers } from './volume-users.ts';
 import type { Writer } from './writer.ts';
 
@@ -28,6 +35,8 @@ export class VolumeKeeper {
   readonly #copy: OwnCopy;
   readonly #users: VolumeUsers;
   readonly #repairs: Repairs;
+  readonly #comparisons: Comparisons;
+  readonly #holds = new VolumeHolds(() => this.ring());
   /** Everything that changes `#copy` or `#users` takes its turn. */
   readonly #turns = new Turns();
   readonly #bell = new Doorbell();
@@ -41,6 +50,7 @@ export class VolumeKeeper {
     this.#copy = new OwnCopy(context, name, this.#store);
     this.#users = new VolumeUsers(context, name);
     this.#repairs = new Repairs(context, name, this.#tell);
+    this.#comparisons = new Comparisons(context, this.#tell);
   }
 
   /** The loan of the copy to another board, if there is one. */
@@ -61,6 +71,7 @@ export class VolumeKeeper {
       });
       await this.#bell.wait({ ms: isAtRest ? AT_REST_MS : AGAIN_MS, settleMs: 0, clock }, signal);
     }
+    this.#holds.cut('all');
     await this.#inTurn(async () => {
       await this.#copy.close();
       const look = await this.#copy.look();
@@ -72,7 +83,7 @@ export class VolumeKeeper {
   async mount(user: VolumeUser): Promise<string> {
     return this.#inTurn(async () => {
       await this.#clearFailure();
-      const writer = this.#copy.writer ?? (await this.#openForPod());
+      const writer = await this.#writerForPod();
       const folder = await writer.mount().catch((error: unknown) => {
         writer.fail({ why: errorText(error), isDisk: false });
         throw error;
@@ -84,14 +95,37 @@ export class VolumeKeeper {
 
   /** Notes that a pod has unmounted the volume. It is closed soon after the last one. */
   async unmount(uid: string): Promise<void> {
-    await this.#inTurn(async () => this.#users.remove(uid)).finally(this.ring);
+    await this.#inTurn(async () => {
+      const wasUsed = !this.#users.isEmpty;
+      await this.#users.remove(uid);
+      if (!wasUsed || !this.#users.isEmpty) return;
+      // The pod's successor may need the volume on another board.
+      this.#holds.cut('snapshots');
+      this.#comparisons.giveWay();
+    }).finally(this.ring);
   }
 
-  /** Lends the copy to the writer. @returns with the session of the copy's note */
-  async lend(board: string, session: string): Promise<{ readonly replica: Replica; readonly session: string }> {
+  /** Gives the agent the volume's files, or a snapshot of them, until it hangs up. @returns their folder */
+  async hold(socket: Duplex, isSnapshot: boolean): Promise<string> {
     return this.#inTurn(async () => {
-      const look = await this.#mustLook();
-      return { replica: await this.#copy.lend(look, { board, session }), session: look.note?.session ?? '' };
+      await this.#clearFailure();
+      return this.#holds.add(this.#copy.writer ?? (await this.#openWhole()), socket, isSnapshot);
+    }).finally(this.ring);
+  }
+
+  /** Lets pods have a volume that the agent holds and has filled. */
+  async filled(): Promise<void> {
+    const { writer } = this.#copy;
+    if (writer === undefined || this.#holds.isEmpty) throw new Error('the volume was closed meanwhile');
+    await writer.amend((record) => ({ ...record, isFilling: undefined }));
+  }
+
+  /** Lends the copy to the writer. */
+  async lend(writer: MirrorWriter): Promise<Loan> {
+    return this.#inTurn(async () => {
+      if (writer.resumes === undefined) return this.#copy.lend(await this.#mustLook(), writer);
+      await this.#clearFailure();
+      return this.#copy.lendResumed(writer);
     });
   }
 
@@ -128,7 +162,10 @@ export class VolumeKeeper {
     const due = mayRepair ? await this.#repairs.due(seen.record) : [];
     await this.#inTurn(async () => {
       for (const board of due) this.#repairs.start(this.#copy.writer ?? (await this.#open()), board, this.ring);
-      if (this.#copy.writer === undefined || !this.#users.isEmpty || this.#repairs.isBusy) return;
+      if (isFresh && this.#comparisons.isDue(seen))
+        this.#comparisons.start(this.#copy.writer ?? (await this.#open()), seen, this.ring);
+      const isUsed = !this.#users.isEmpty || !this.#holds.isEmpty || this.#repairs.isBusy || this.#comparisons.isBusy;
+      if (this.#copy.writer === undefined || isUsed) return;
       await this.#copy.close();
       this.ring();
     });
@@ -147,6 +184,7 @@ export class VolumeKeeper {
     const { board } = this.#context;
     await this.#clearFailure();
     await this.#users.replaceBroken();
+    await this.#copy.writer?.adopt();
     const look = await this.#copy.look();
     const { replica } = this.#copy;
     if (replica !== undefined && (look === undefined || whyFenced(look.seen, replica.writer) !== undefined))
@@ -157,7 +195,11 @@ export class VolumeKeeper {
     if (isDone(seen.volume) && this.#users.isEmpty) {
       this.#copy.writer?.fail({ why: 'the volume is deleted', isDisk: false });
       await this.#copy.close();
-      if (seen.volume.spec?.persistentVolumeReclaimPolicy === 'Delete') await files.remove();
+      if (seen.volume.spec?.persistentVolumeReclaimPolicy === 'Delete') {
+        const own = copyOn(seen.record, board);
+        if (own?.state === 'fresh' && note !== undefined) await putAway(seen, own, files);
+        await files.remove();
+      }
       const { writer: _, ...record } = seen.record;
       await this.#store.put(seen, { ...record, copies: record.copies.filter((copy) => copy.board !== board) });
       return undefined;
@@ -197,17 +239,38 @@ export class VolumeKeeper {
     return false;
   }
 
-  async #openForPod(): Promise<Writer> {
-    let look = await this.#mustLook();
+  async #writerForPod(): Promise<Writer> {
+    const { writer } = this.#copy;
+    if (writer !== undefined && !this.#users.isEmpty) return writer;
+    const look = await this.#mustLook().catch((error: unknown) => {
+      if (!(error instanceof StatusError)) throw error;
+    });
+    if (look?.seen.record.isFilling === true) throw new Refusal('it is not yet filled from its backup');
+    if (look !== undefined) {
+      // A volume grows when it is opened, and the last pod may have left only a moment ago.
+      const isSmall = look.seen.record.bytes < parseUnits(sizeOf(look.seen.volume));
+      if (writer !== undefined && isSmall && this.#holds.isEmpty) await this.#copy.close();
+      return this.#copy.writer ?? this.#openWhole(look);
+    }
+    if (writer?.identity.resumes !== undefined) return writer;
+    if (writer !== undefined) throw new Error('the API is away');
+    return this.#copy.resume({ onFailure: this.ring, tell: this.#tell }).catch((error: unknown) => {
+      throw new Error(`the API is away, and it cannot start without: ${errorText(error)}`, { cause: error });
+    });
+  }
+
+  /** Opens the volume; a new one gets its other copies first. */
+  async #openWhole(given?: Look): Promise<Writer> {
+    let look = given ?? (await this.#mustLook());
     // A close of a moment ago must be in the record first, or it passes for unclean and costs the other copy its freshness.
     if (await this.#copy.release(look.seen)) look = await this.#mustLook();
-    const writer = await this.#copy.open(look, this.ring, this.#tell);
+    const writer = await this.#open(look);
     if (look.seen.record.content === 'blank') await this.#repairs.fill(writer, look.seen.record, this.ring);
     return writer;
   }
 
-  async #open(): Promise<Writer> {
-    return this.#copy.open(await this.#mustLook(), this.ring, this.#tell);
+  async #open(look?: Look): Promise<Writer> {
+    return this.#copy.open(look ?? (await this.#mustLook()), { onFailure: this.ring, tell: this.#tell });
   }
 
   async #clearFailure(): Promise<void> {
@@ -216,6 +279,7 @@ export class VolumeKeeper {
     this.#context.log.warn('a volume has failed', { volume: this.#name, why: failure.why });
     if (!this.#users.isEmpty) this.#tell('Warning', 'VolumeFailed', `${this.#context.board}: ${failure.why}`);
     this.#users.break(failure.why);
+    this.#holds.cut('all');
     await this.#copy.close();
   }
 

@@ -13,8 +13,10 @@ const SLOW = { timeoutMs: 5 * 60_000 };
  * Not `mount -o loop`: that asks every loop device for its file, and so waits for any other volume that is stalled. Detaching
  * a device that is held open has it free itself after its last user.
  */
-const MOUNT = `device=$(losetup --find --show --direct-io=on "$0"); exec 3<"$device"; losetup --detach "$device"
-  mount -t ext4 -o errors=remount-ro "$device" "$1"; echo "$device"`;
+const MOUNT = `device=$(losetup --find --show --direct-io=on $2 "$0"); exec 3<"$device"; losetup --detach "$device"
+  mount -t ext4 -o "$3" "$device" "$1"; echo "$device"`;
+/** A frozen file system has an empty journal. */
+const MOUNT_OPTIONS = { write: ['', 'errors=remount-ro'], read: ['--read-only', 'ro,noload'] } as const;
 const GROW_UNMOUNTED = 'e2fsck -fp "$0"; [ $? -le 1 ] && resize2fs "$0"';
 const CAP_SYS_RESOURCE = 1n << 24n;
 
@@ -54,11 +56,11 @@ export class VolumeMount {
       const isOnline = await mayResizeOnline();
       if (growth !== undefined && !isOnline)
         await exec(['sh', '-c', GROW_UNMOUNTED, disk], SLOW).catch(growth.onFailure);
-      const { stdout } = await exec(['sh', '-ec', MOUNT, disk, this.#point], SLOW);
-      await limitDirtyPages(stdout.trim()).catch((error: unknown) =>
+      const device = await mountImage(disk, this.#point, 'write');
+      await limitDirtyPages(device).catch((error: unknown) =>
         this.#log.warn('a volume has no limit on dirty pages, and can deadlock when memory is short', { error }),
       );
-      if (growth !== undefined && isOnline) await exec(['resize2fs', stdout.trim()], SLOW).catch(growth.onFailure);
+      if (growth !== undefined && isOnline) await exec(['resize2fs', device], SLOW).catch(growth.onFailure);
       await exec(['mkdir', '--parents', '--mode=0777', data], SLOW);
     });
     return data;
@@ -89,6 +91,11 @@ export class VolumeMount {
   }
 }
 
+/** Mounts the ext4 in a daemon's file. @returns its loop device */
+export async function mountImage(disk: string, point: string, use: keyof typeof MOUNT_OPTIONS): Promise<string> {
+  return (await exec(['sh', '-ec', MOUNT, disk, point, ...MOUNT_OPTIONS[use]], SLOW)).stdout.trim();
+}
+
 /** @throws Error that names what this kernel lacks */
 export async function requireKernel(): Promise<void> {
   for (const [name, path] of [
@@ -107,7 +114,7 @@ export async function clearDaemonFolder(dir: string): Promise<void> {
 }
 
 /** Unmounts all at and below `dir`. A frozen file system would keep its loop device for ever. */
-async function releaseMounts(dir: string): Promise<void> {
+export async function releaseMounts(dir: string): Promise<void> {
   for (const { path, type, source } of await readMounts()) {
     if (type !== 'ext4' || !`${path}/`.startsWith(`${dir}/`)) continue;
     await execAny(['fsfreeze', '--unfreeze', path]);

@@ -1,19 +1,23 @@
 import { once } from 'node:events';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { errorText } from '../api/error-text.ts';
 import { boardsWith, type CopyState, type MirrorRecord, type MirrorWriter } from '../api/mirror-record.ts';
-import { freshNote, mark, type SeenRecord, type Verdict } from '../api/mirror-rules.ts';
+import { mark, type SeenRecord, type Verdict, writerNote } from '../api/mirror-rules.ts';
 import { pause } from '../process/pause.ts';
 import { Turns } from '../process/turns.ts';
+import { PIECE_BYTES, type Range } from './block-set.ts';
+import { type CompareOptions, mendPiece } from './compare.ts';
+import { mendText } from './comparisons.ts';
 import type { CopyFiles } from './copy-files.ts';
 import type { MirrorContext, Tell } from './mirror-context.ts';
-import { type Leg, serveLeg } from './nbd-leg.ts';
+import { type ReadableLeg, serveLeg } from './nbd-leg.ts';
 import { PeerCopy } from './peer-copy.ts';
 import { PeerLink } from './peer-link.ts';
 import { type RecordStore, Refusal } from './record-store.ts';
 import { resync } from './resync.ts';
+import { type Snapshot, takeSnapshot } from './snapshot.ts';
 import { daemonFiles, StorageDaemon } from './storage-daemon.ts';
 import { clearDaemonFolder, VolumeMount } from './volume-mount.ts';
 
@@ -23,7 +27,7 @@ export interface WriterOptions {
   readonly volume: string;
   readonly store: RecordStore;
   readonly files: CopyFiles;
-  /** As open() has stored it, with `identity` as its writer. */
+  /** As open() has stored it, with `identity` as its writer; or the one that `identity` resumes. */
   readonly record: MirrorRecord;
   readonly identity: MirrorWriter;
   readonly tell: Tell;
@@ -50,7 +54,10 @@ export class Writer {
   readonly #mount: VolumeMount;
   /** Has every copy that the record may call fresh, from start() on. */
   readonly #peers = new Map<string, PeerCopy>();
-  readonly #links = new Set<PeerLink>();
+  /** With the board of each. */
+  readonly #links = new Map<PeerLink, string>();
+  /** Offsets of pieces that our disk could not read. */
+  readonly #mending = new Set<number>();
   readonly #swaps = new Turns();
   readonly #ended = new AbortController();
   #record: MirrorRecord;
@@ -73,10 +80,63 @@ export class Writer {
 
   /** Links the fresh copies or has them marked stale, then starts the daemon. @param before the session of our old note */
   async start(before: string): Promise<void> {
-    const { context, files, record } = this.#options;
-    await files.writeNote(freshNote(record, this.identity.session));
-    const others = boardsWith(record, 'fresh').filter((board) => board !== context.board);
-    await Promise.all(others.map(async (board) => this.#linkFresh(board, before)));
+    const { files, record } = this.#options;
+    await files.writeNote(writerNote(record, this.identity.session));
+    await Promise.all(this.#othersFresh().map(async (board) => this.#linkFresh(board, before)));
+    await this.#startDaemon();
+  }
+
+  /**
+   * In place of start(), without the API. Nobody can be marked stale, so all copies must agree, and are made identical before the
+   * first write. They stay whole meanwhile: they differ only in writes that were never flushed.
+   */
+  async resume(): Promise<void> {
+    const { resumes = 0 } = this.identity;
+    const link = async (board: string): Promise<readonly [string, PeerLink]> => [
+      board,
+      await this.#link(board, { resumes }).catch((error: unknown) => {
+        throw new Error(`${board}: ${errorText(error)}`, { cause: error });
+      }),
+    ];
+    const links = await Promise.all(this.#othersFresh().map(link));
+    await this.#startDaemon();
+    for (const [board, linked] of links) {
+      const peer = this.#peer(board);
+      await resync({ ...this.#pair(linked), peer });
+      peer.base = linked.session;
+    }
+    this.#ended.signal.throwIfAborted();
+  }
+
+  /** Puts a resumed session into the record, and into the notes of the other copies. @throws Refusal, StatusError */
+  async adopt(): Promise<void> {
+    if (this.#record.writer?.session === this.identity.session) return;
+    await this.amend((record) => record);
+    for (const [board, { link }] of this.pairs()) await this.#noteFresh(this.#peer(board), link);
+  }
+
+  /** Changes fields of the record that no rule reads. @throws Refusal, StatusError */
+  async amend(change: (record: MirrorRecord) => MirrorRecord): Promise<void> {
+    await this.#swap((seen) => this.#marking(this.identity.board, 'fresh')({ ...seen, record: change(seen.record) }));
+  }
+
+  /** Our copy with each one that writes wait for, by its board. */
+  pairs(): ReadonlyMap<string, CompareOptions> {
+    const linked = [...this.#links].filter(([link, board]) => this.#peers.get(board)?.isLinkedBy(link) === true);
+    return new Map(linked.map(([link, board]) => [board, this.#pair(link)]));
+  }
+
+  /** One at a time, of a mounted volume. */
+  async snapshot(): Promise<Snapshot> {
+    const { context, volume, files, record } = this.#options;
+    const place = { dir: join(context.runDir, 'daemons', `snapshot-${volume}`), file: files.snapshot };
+    return takeSnapshot({ ...place, daemon: this.#mustDaemon(), mount: this.#mount, bytes: record.bytes });
+  }
+
+  async #startDaemon(): Promise<void> {
+    const { files, record } = this.#options;
+    // A plug may have left it.
+    await rm(files.snapshot, { force: true });
     const { leg, disk } = daemonFiles(this.#dir);
     await mkdir(this.#dir, { recursive: true });
     await writeFile(disk, '');
@@ -89,9 +149,8 @@ export class Writer {
       ).catch(() => socket.destroy());
     });
     await once(server.listen(leg), 'listening');
-    this.#daemon = await StorageDaemon.start({ dir: this.#dir, image: files.image, role: 'writer' }).finally(() =>
-      server.close(),
-    );
+    const options = { dir: this.#dir, image: files.image, onReadError: this.#mend };
+    this.#daemon = await StorageDaemon.start({ ...options, role: 'writer' }).finally(() => server.close());
     void this.#daemon.trouble.then((failure) => this.#isStopping || this.fail(failure));
     this.#ended.signal.throwIfAborted();
   }
@@ -112,23 +171,18 @@ export class Writer {
 
   /** Fills or repairs another board's copy, and has it count as fresh. One at a time for each. @returns bytes sent */
   async repair(board: string): Promise<number> {
-    const { files, record } = this.#options;
     const peer = this.#peer(board);
     if (peer.isRequired || this.#daemon === undefined) throw new Error(`the copy on ${board} is in use`);
     await this.#swap(this.#marking(board, 'partial'));
     const link = await this.#link(board);
-    const reader = this.#daemon.connect(record.bytes);
     try {
-      const quiet = this.#mount.quiet.bind(this.#mount);
-      const sent = await resync({ peer, link, reader, quiet, image: files.image, bytes: record.bytes });
+      const sent = await resync({ ...this.#pair(link), peer });
       await this.#noteFresh(peer, link);
       await this.#swap((seen) => (peer.isLinkedBy(link) ? this.#marking(board, 'fresh')(seen) : 'it was lost again'));
       return sent;
     } catch (error) {
       link.close();
       throw error;
-    } finally {
-      reader.close();
     }
   }
 
@@ -138,7 +192,7 @@ export class Writer {
     this.#failure = failure;
     this.#ended.abort(new Error(failure.why));
     void this.#daemon?.kill();
-    for (const link of this.#links) link.close();
+    for (const link of this.#links.keys()) link.close();
     this.#options.onFailure();
   }
 
@@ -147,7 +201,7 @@ export class Writer {
     const isClean = await this.#stopInOrder().catch(() => false);
     this.#ended.abort(new Error('the volume is closed'));
     await this.#daemon?.kill();
-    for (const link of this.#links) link.close();
+    for (const link of this.#links.keys()) link.close();
     // A swap under way may still write our note.
     await this.#swaps.run('', async () => clearDaemonFolder(this.#dir));
     return isClean && this.#failure === undefined ? 'clean' : 'unclean';
@@ -162,11 +216,48 @@ export class Writer {
     return true;
   }
 
-  readonly #leg: Leg = {
+  readonly #leg: ReadableLeg = {
+    read: async (offset, length) => {
+      const [pair] = this.pairs().values();
+      if (pair === undefined) throw new Error('no other copy is fresh');
+      return pair.link.read(offset, length);
+    },
     write: async (offset, data) =>
       void (await Promise.all(this.#peers.values().map((peer) => peer.write(offset, data)))),
     flush: async () => void (await Promise.all(this.#peers.values().map((peer) => peer.flush()))),
   };
+
+  /** Writes pieces anew that our disk could not read. The pod has had those bytes from another copy. */
+  readonly #mend = ({ offset, length }: Range): void => {
+    const { context, tell } = this.#options;
+    const [[other, pair] = []] = this.pairs();
+    if (other === undefined || pair === undefined) return;
+    for (let at = offset - (offset % PIECE_BYTES); at < offset + length; at += PIECE_BYTES) {
+      if (this.#mending.has(at)) continue;
+      this.#mending.add(at);
+      void mendPiece(pair, at)
+        .then((mend) => mend && tell('Warning', 'CopyMended', mendText(mend, 1, { own: context.board, other })))
+        .catch((error: unknown) =>
+          this.fail({ why: `the disk of this board fails: ${errorText(error)}`, isDisk: true }),
+        )
+        .finally(() => this.#mending.delete(at));
+    }
+  };
+
+  #pair(link: PeerLink): CompareOptions {
+    const { files, record } = this.#options;
+    const [{ bytes }, daemon] = [record, this.#mustDaemon()];
+    return { link, files, bytes, connect: () => daemon.connect(bytes), quiet: async (work) => this.#mount.quiet(work) };
+  }
+
+  #mustDaemon(): StorageDaemon {
+    if (this.#daemon === undefined) throw new Error('the volume is not open yet');
+    return this.#daemon;
+  }
+
+  #othersFresh(): readonly string[] {
+    return boardsWith(this.#options.record, 'fresh').filter((board) => board !== this.identity.board);
+  }
 
   #peer(board: string): PeerCopy {
     const peer =
@@ -175,10 +266,11 @@ export class Writer {
     return peer;
   }
 
-  async #link(board: string): Promise<PeerLink> {
+  async #link(board: string, more: { readonly resumes?: number } = {}): Promise<PeerLink> {
     const { context, volume, record } = this.#options;
-    const link = await PeerLink.open(context, board, { volume, session: this.identity.session, bytes: record.bytes });
-    this.#links.add(link);
+    const request = { volume, session: this.identity.session, bytes: record.bytes, ...more };
+    const link = await PeerLink.open(context, board, request);
+    this.#links.set(link, board);
     void link.ended.then(() => this.#links.delete(link));
     if (this.#ended.signal.aborted) link.close();
     return link;
@@ -228,7 +320,7 @@ export class Writer {
     await this.#swaps.run('', async () => {
       this.#ended.signal.throwIfAborted();
       this.#record = await store.swap(rule);
-      await files.writeNote(freshNote(this.#record, this.identity.session));
+      await files.writeNote(writerNote(this.#record, this.identity.session));
     });
   }
 }

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { VOLUME_NODE } from '../api/local-volume.ts';
+import { copyBoards } from '../api/mirror-record.ts';
 import { endsCertificate, removalOf } from '../api/removed-boards.ts';
 import { copiesOf } from '../api/volume-copies.ts';
 import { findObject } from '../client/find-object.ts';
@@ -87,8 +88,10 @@ export class CopyGateway {
     const { name: board, notBeforeMs } = caller;
     if (endsCertificate(await findObject(client, configMaps, removalOf(board)), notBeforeMs))
       throw new CopyError(`board ${board} was removed from the cluster`);
-    const { items } = await client.list(persistentVolumes, { labelSelector: `${VOLUME_NODE}=${board}`, signal });
-    const volume = items.find(({ metadata }) => metadata?.name === volumeName);
+    const { items } = await client.list(persistentVolumes, { signal });
+    const volume = items
+      .filter((one) => one.metadata?.labels?.[VOLUME_NODE] === board || copyBoards(one).includes(board))
+      .find(({ metadata }) => metadata?.name === volumeName);
     const copies = volume === undefined ? undefined : repositoryFor(volume, use);
     if (copies === undefined) throw new CopyError(`${board} has no volume ${volumeName} with copies to ${use}`);
     const targets =

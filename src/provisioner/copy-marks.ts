@@ -10,7 +10,7 @@ const COPIED = '.copied';
 /** Beside the volumes' folders: how the last try ended, as JSON of a CopyReport with the volume's name. */
 const REPORTS = '.copy-reports';
 /** A mark further ahead than this was written while the clock was wrong. */
-const AHEAD_MS = 86_400_000;
+export const AHEAD_MS = 86_400_000;
 
 /** When the volume's last good copy began; undefined when it has none. */
 export async function copiedMs(volume: PersistentVolume, nowMs: number): Promise<number | undefined> {

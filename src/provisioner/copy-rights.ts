@@ -1,4 +1,5 @@
 import { createHmac } from 'node:crypto';
+import { isMirrored } from '../api/mirror-record.ts';
 import type { PersistentVolume } from '../api/objects.ts';
 import { copiesOf, parseCopyName, sourceOf } from '../api/volume-copies.ts';
 
@@ -9,7 +10,8 @@ export type CopyUse = 'write' | 'read';
 export function repositoryFor(volume: PersistentVolume, use: CopyUse): string | undefined {
   const { claimRef, local } = volume.spec ?? {};
   // A released volume's claim is gone, and its name may be that of another claim by now.
-  if (claimRef === undefined || local === undefined || volume.status?.phase === 'Released') return undefined;
+  if (claimRef === undefined || (local === undefined && !isMirrored(volume)) || volume.status?.phase === 'Released')
+    return undefined;
   const claim = use === 'write' ? claimRef.name : parseCopyName(sourceOf(volume) ?? '')?.claim;
   return claim === undefined ? undefined : copiesOf(claimRef.namespace ?? '', claim);
 }

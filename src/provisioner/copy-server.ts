@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -33,6 +34,8 @@ const API_SERVER = 'kube-apiserver-kubelet-client';
 const NODE_USER = 'system:node:';
 /** Certificates are renewed, that of a new board within a minute: it begins with one that no other board believes. */
 const READ_AGAIN_MS = 30_000;
+/** A new board signs its own certificate until the cluster has issued one, and no caller accepts that. */
+const UNISSUED_MS = 2_000;
 const RETRY_MS = 10_000;
 const CONNECTIONS_MAX = 256;
 
@@ -50,7 +53,8 @@ export async function runCopyServer(options: CopyServerOptions, signal: AbortSig
 async function serve(options: CopyServerOptions, signal: AbortSignal): Promise<void> {
   const { host, clock, log } = options;
   const calls = new CallServer(options.calls, signal);
-  const server = createHttpsServer({ ...(await readTls(options)), requestCert: true, rejectUnauthorized: true });
+  let tls = await readTls(options);
+  const server = createHttpsServer({ ...tls, requestCert: true, rejectUnauthorized: true });
   server.maxConnections = CONNECTIONS_MAX;
   // A block to a slow disk takes its time.
   server.requestTimeout = 0;
@@ -71,8 +75,9 @@ async function serve(options: CopyServerOptions, signal: AbortSignal): Promise<v
   signal.addEventListener('abort', close, { once: true });
   const renewing = (async () => {
     for (;;) {
-      await clock.sleepMs(READ_AGAIN_MS, stop.signal);
-      server.setSecureContext(await readTls(options));
+      const isIssued = new X509Certificate(tls.cert).checkIssued(new X509Certificate(tls.ca));
+      await clock.sleepMs(isIssued ? READ_AGAIN_MS : UNISSUED_MS, stop.signal);
+      server.setSecureContext((tls = await readTls(options)));
     }
   })().catch(close);
   try {

@@ -1,5 +1,6 @@
 import type { CopyReport } from '../api/copy-reports.ts';
 import { errorText } from '../api/error-text.ts';
+import { isMirrored } from '../api/mirror-record.ts';
 import { isDeleting } from '../api/object-facts.ts';
 import type { PersistentVolume } from '../api/objects.ts';
 import { annotationOf } from '../api/persistent-volume.ts';
@@ -16,9 +17,18 @@ import type { Clock } from '../process/clock.ts';
 import type { Doorbell } from '../process/doorbell.ts';
 import type { Log } from '../process/log.ts';
 import { type HookOptions, withHooks } from './copy-hooks.ts';
-import { copiedMs, type CopyReports, markCopied } from './copy-marks.ts';
+import { AHEAD_MS, copiedMs, type CopyReports, markCopied } from './copy-marks.ts';
 import { type CopyUse, repositoryFor } from './copy-rights.ts';
-import { CopyError, listAllCopies, makeCopy, readFoundCopy, type Repository, tidyCopies } from './restic.ts';
+import type { HeldFiles, MirroredVolumes } from './mirrored-volumes.ts';
+import {
+  CopyError,
+  forgetCopy,
+  listAllCopies,
+  makeCopy,
+  readFoundCopy,
+  type Repository,
+  tidyCopies,
+} from './restic.ts';
 import { FolderError, hasFolder } from './volume-folders.ts';
 
 /** What copying works with. */
@@ -28,6 +38,7 @@ export interface CopyOptions extends HookOptions {
   readonly recorder: EventRecorder;
   readonly volumes: () => readonly PersistentVolume[];
   readonly reports: CopyReports;
+  readonly mirrored: MirroredVolumes;
   /** The repositories of a volume: one to write, or all that have copies to read. @throws CopyError */
   readonly open: (volume: string, use: CopyUse, signal: AbortSignal) => Promise<readonly Repository[]>;
   /** Rung when somebody asks for a copy now. */
@@ -66,6 +77,7 @@ export async function runCopies(options: CopyOptions, signal: AbortSignal): Prom
       const namespace = volume.spec?.claimRef?.namespace ?? '';
       if (signal.aborted || running.has(namespace) || ![...running.values()].every(isHeldUp)) continue;
       if (!(await isDue(options, volume, lastTry(volume)))) continue;
+      if (isMirrored(volume) && !options.mirrored.mayBegin(volume)) continue;
       const copy: Running = { hookSinceMs: undefined };
       running.set(namespace, copy);
       copy.ended = copyVolume(options, volume, copy, signal).finally(() => {
@@ -112,14 +124,14 @@ export async function fillFrom(
 }
 
 /** A schedule that cannot be read is never due: the controller says so in an Event, and `bramble status` names the claim. */
-async function isDue({ clock, reports }: CopyOptions, volume: PersistentVolume, triedMs: number): Promise<boolean> {
+async function isDue(options: CopyOptions, volume: PersistentVolume, triedMs: number): Promise<boolean> {
   const copies = repositoryFor(volume, 'write');
   const [asked, schedule] = [annotationOf(volume, COPY_ASKED), annotationOf(volume, COPY_SCHEDULE)];
   if (copies === undefined || isDeleting(volume) || (asked ?? schedule) === undefined) return false;
   // A copy of the folder that an earlier claim of this name left would pass for this claim's.
-  if (!(await hasFolder(volume))) return false;
-  const nowMs = clock.nowMs();
-  const [report, lastMs = 0] = [await reports.read(volume), await copiedMs(volume, nowMs)];
+  if (!isMirrored(volume) && !(await hasFolder(volume))) return false;
+  const nowMs = options.clock.nowMs();
+  const { report, lastMs } = await lastTryOf(options, volume);
   // An older release kept no report, and answered by the time in the annotation.
   const wasAnswered = (report.id ?? report.failure) === undefined && Date.parse(asked ?? '') <= lastMs;
   if (asked !== undefined && asked !== report.asked && !wasAnswered) return true;
@@ -127,6 +139,18 @@ async function isDue({ clock, reports }: CopyOptions, volume: PersistentVolume, 
   if (schedule === undefined || scheduleProblem(schedule, nowMs) !== undefined) return false;
   const sinceMs = Math.max(lastMs, Date.parse(volume.metadata?.creationTimestamp ?? '') || 0);
   return (copySchedule(schedule, copies, 'Local').next(sinceMs) ?? Infinity) <= nowMs;
+}
+
+/** How the last try ended, and when the last good copy began. */
+async function lastTryOf(
+  { clock, reports, mirrored }: CopyOptions,
+  volume: PersistentVolume,
+): Promise<{ readonly report: CopyReport; readonly lastMs: number }> {
+  if (!isMirrored(volume))
+    return { report: await reports.read(volume), lastMs: (await copiedMs(volume, clock.nowMs())) ?? 0 };
+  const report = mirrored.lastBackup(volume);
+  const lastMs = Date.parse(report.time ?? '');
+  return { report, lastMs: lastMs <= clock.nowMs() + AHEAD_MS ? lastMs : 0 };
 }
 
 /** Makes one copy, and tells how that ended by Events and in the volume's report. Never rejects. */
@@ -139,18 +163,23 @@ async function copyVolume(
   const { recorder, reports, log } = options;
   const { claimRef = {} } = volume.spec ?? {};
   const asked = annotationOf(volume, COPY_ASKED);
-  const warnings: string[] = [];
+  const [warnings, startMs]: [string[], number] = [[], options.clock.nowMs()];
   const outcome = await tryCopy(options, { volume, copy, warnings }, signal).catch(async (error: unknown) => {
     if (!(error instanceof CopyError) && !signal.aborted)
       log.warn('a volume was not copied', { volume: volume.metadata?.name, error });
-    const { id, place } = await reports.read(volume);
+    const { id, place } = (await lastTryOf(options, volume)).report;
     return { id, place, failure: errorText(error).slice(0, MESSAGE_LENGTH_MAX) };
   });
   if (signal.aborted) return;
   const warning = warnings.join('; ').slice(0, MESSAGE_LENGTH_MAX) || undefined;
   if ('failure' in outcome) recorder.record(claimRef, 'Warning', 'CopyFailed', outcome.failure);
   if (warning !== undefined) recorder.record(claimRef, 'Warning', 'CopyTrouble', warning);
-  await reports.write(volume, { asked, warning, ...outcome });
+  const report = { asked, warning, ...outcome };
+  if (isMirrored(volume))
+    return options.mirrored
+      .noteBackup(volume, report, 'failure' in outcome ? undefined : startMs)
+      .catch((error: unknown) => log.warn('a volume does not tell of its copy', { error }));
+  await reports.write(volume, report);
   // Told again within minutes.
   await options
     .onReport(signal)
@@ -180,11 +209,40 @@ async function tryCopy(
     onAfterFailed: (why: string) => void warnings.push(why),
     onHook: (isRunning: boolean) => void (copy.hookSinceMs = isRunning ? clock.nowMs() : undefined),
   };
-  const id = await withHooks(options, hooks, async () => makeCopy(repository, path, signal, onUnreadable), signal);
+  const id = isMirrored(volume)
+    ? await copySnapshot(repository, await snapshotOf(options, volume, hooks, signal), signal)
+    : await withHooks(options, hooks, async () => makeCopy(repository, path, signal, onUnreadable), signal);
   await tidyCopies(repository, clock.nowMs(), signal);
-  await markCopied(volume, id, Math.max(startMs, Date.parse(volume.metadata?.creationTimestamp ?? '') || 0));
+  if (local !== undefined)
+    await markCopied(volume, id, Math.max(startMs, Date.parse(volume.metadata?.creationTimestamp ?? '') || 0));
   const tookSeconds = Math.ceil((clock.nowMs() - startMs) / 1000);
   const message = `copied as ${claim}@${id.slice(0, 8)} to ${repository.place} in ${tookSeconds} s, and checked`;
   recorder.record(claimRef, 'Normal', 'Copied', message);
   return { id, place: repository.place };
+}
+
+/** The pod's commands run around the moment of the snapshot, and not around the whole copy. */
+async function snapshotOf(
+  options: CopyOptions,
+  volume: PersistentVolume,
+  hooks: Parameters<typeof withHooks>[1],
+  signal: AbortSignal,
+): Promise<HeldFiles> {
+  return withHooks(options, hooks, async () => options.mirrored.borrow(volume, 'snapshot', signal), signal);
+}
+
+/** A snapshot that breaks must leave no copy behind: it would be the latest, and lack files. */
+async function copySnapshot(repository: Repository, held: HeldFiles, signal: AbortSignal): Promise<string> {
+  const ended = 'its snapshot has ended early: the pod has stopped, the volume has failed, or the disk is full';
+  try {
+    let isWhole = true;
+    const id = await makeCopy(repository, held.folder, held.signal, () => (isWhole = false)).catch((error: unknown) => {
+      throw held.signal.aborted ? new CopyError(ended, { cause: error }) : error;
+    });
+    if (isWhole && (await held.isIntact())) return id;
+    await forgetCopy(repository, id, signal);
+    throw new CopyError(ended);
+  } finally {
+    held.release();
+  }
 }

@@ -76,6 +76,11 @@ export async function tidyCopies(repository: Repository, read: 'all' | number, s
   await restic(repository, ['check', part], signal);
 }
 
+/** Lets one copy go that has turned out bad. */
+export async function forgetCopy(repository: Repository, id: string, signal: AbortSignal): Promise<void> {
+  await restic(repository, ['forget', id], signal);
+}
+
 /** The copies that are there, oldest first. */
 export async function listCopies(repository: Repository, signal: AbortSignal): Promise<readonly Snapshot[]> {
   const { stdout } = await restic(repository, ['snapshots', READING, '--json'], signal);

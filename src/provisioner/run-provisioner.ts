@@ -5,10 +5,10 @@ import { isDeleting } from '../api/object-facts.ts';
 import type { PersistentVolume } from '../api/objects.ts';
 import { ignoring } from '../api/status.ts';
 import { annotationOf } from '../api/persistent-volume.ts';
-import { COPY_ASKED } from '../api/volume-copies.ts';
+import { COPY_ASKED, sourceOf } from '../api/volume-copies.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createEventRecorder, referenceTo } from '../client/event-recorder.ts';
-import { createInformer } from '../client/informer.ts';
+import { createInformer, type Informer } from '../client/informer.ts';
 import { persistentVolumes } from '../client/resources.ts';
 import { type ControllerOptions, runController } from '../client/run-controller.ts';
 import { createWorkQueue, type WorkQueue } from '../client/work-queue.ts';
@@ -25,6 +25,7 @@ import { CopyReports } from './copy-marks.ts';
 import { type CopyServerOptions, runCopyServer } from './copy-server.ts';
 import { type CopyOptions, fillFrom, runCopies } from './copy-volumes.ts';
 import { DiskNotices } from './disk-notices.ts';
+import { MirroredVolumes } from './mirrored-volumes.ts';
 import { onShare } from './nfs-share.ts';
 import { COPIES } from './volume-disk.ts';
 import { emptyTrash, ensureFolder, FolderError, hasFolder, isDiskError, removeFolder } from './volume-folders.ts';
@@ -42,6 +43,10 @@ export interface ProvisionerOptions {
     readonly runtime: CopyOptions['runtime'];
     readonly identity: ClientIdentity & Pick<CopyServerOptions, 'servingCertFile' | 'servingKeyFile'>;
   };
+  /** The mirrored volumes that this board has a copy of. Run by the caller. */
+  readonly mirroredVolumes?: Informer<PersistentVolume>;
+  /** See MirrorPart. */
+  readonly mirrorDir?: string;
   /** A control board's further calls, and its relay to the copies. */
   readonly control?: Pick<CopyServerOptions, 'calls' | 'relay'> | undefined;
   /** Where this board takes copies of others. */
@@ -65,6 +70,8 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
   const sizes = new VolumeSizes(recorder, log);
   const reports = new CopyReports();
   const notices = new DiskNotices({ ...options, volumes, reports, recorder });
+  const { mirroredVolumes } = options;
+  const mirrored = new MirroredVolumes(options);
   const copying: CopyOptions = {
     runtime: copies.runtime,
     client,
@@ -72,8 +79,9 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
     clock,
     log,
     recorder,
-    volumes,
+    volumes: () => [...volumes(), ...(mirroredVolumes?.lister.list() ?? [])],
     reports,
+    mirrored,
     open: async (volume, use, stop) => openCopies({ ...copies, client, nodeName }, { volume, use }, stop),
     asked: new Doorbell(),
     onReport: async (stop) => notices.tell(stop),
@@ -87,6 +95,14 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
       run: async ({ volume: name = '' }) => {
         const volume = informer.lister.get('', name);
         return volume !== undefined && hasFolder(volume);
+      },
+    },
+    'copy-over': {
+      callers: ['api', 'administrator'],
+      run: async (body, _caller, stop) => {
+        const find = (name: string): PersistentVolume | undefined =>
+          copying.volumes().find(({ metadata }) => metadata?.name === name);
+        return (await import('./copy-over.ts')).copyOver({ find, mirrored, clock }, body, stop);
       },
     },
   };
@@ -126,9 +142,31 @@ export async function runProvisioner(options: ProvisionerOptions, signal: AbortS
   informer.onChange((_before, now) => {
     if (now !== undefined) (now.spec?.nfs === undefined ? onDisk : onServers).add(now.metadata?.name ?? '');
   });
+  mirroredVolumes?.onChange((before, now) => onDisk.add((now ?? before)?.metadata?.name ?? ''));
+  /** Each try opens the volume, and so changes its record: without this the next would follow at once. */
+  const failedFills = new Map<string, { readonly source: string | undefined; readonly atMs: number }>();
+  /** The part `mirror` keeps such a volume. The agent fills it, copies it, and tells of it in the trash. */
+  const keepMirrored = async (name: string, stop: AbortSignal): Promise<void> => {
+    const volume = mirroredVolumes?.lister.get('', name);
+    if (volume === undefined) return notices.tell(stop);
+    if (annotationOf(volume, COPY_ASKED) !== undefined) copying.asked.ring();
+    if (isDeleting(volume) || !mirrored.isToFill(volume)) return;
+    const failed = failedFills.get(name);
+    if (failed?.source === sourceOf(volume) && clock.monotonicMs() - (failed?.atMs ?? -Infinity) < AGAIN_MS)
+      return onDisk.addAfter(name, AGAIN_MS);
+    const read = async (path: string, held: AbortSignal): Promise<string> =>
+      filling.run('fill', async () => fillFrom(copying, volume, path, held));
+    await mirrored.fill(volume, sourceOf(volume) === undefined ? undefined : read, stop).catch((error: unknown) => {
+      const { claimRef = {} } = volume.spec ?? {};
+      if (!(error instanceof FolderError)) recorder.record(claimRef, 'Warning', 'RestoreFailed', errorText(error));
+      failedFills.set(name, { source: sourceOf(volume), atMs: clock.monotonicMs() });
+      onDisk.addAfter(name, AGAIN_MS);
+    });
+  };
   const reconcile = async (queue: WorkQueue, name: string, stop: AbortSignal): Promise<void> => {
     const volume = informer.lister.get('', name);
-    if (volume === undefined || (isDeleting(volume) && !isHeld(volume))) return;
+    if (volume === undefined) return keepMirrored(name, stop);
+    if (isDeleting(volume) && !isHeld(volume)) return;
     try {
       await (queue === onDisk ? keepFolder : keepOnServer)(volume, stop);
       if (isDeleting(volume)) return await release(client, volume, stop);

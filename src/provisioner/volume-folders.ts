@@ -3,9 +3,11 @@ import { basename, dirname, join } from 'node:path';
 import { errorText } from '../api/error-text.ts';
 import {
   type DeletedDetails,
+  type DeletedImage,
   type DeletedVolume,
-  fitName,
-  FOLDER_LENGTH_MAX,
+  isTrashName,
+  TRASH,
+  trashName,
   VOLUME_DISK,
   VOLUME_RESTORED,
 } from '../api/local-volume.ts';
@@ -22,12 +24,7 @@ import { readDiskId } from './volume-disk.ts';
 const OWNERS = '.owners';
 /** Where folders are filled that begin with a copy. */
 const UNFINISHED = '.unfinished';
-/** Where folders of deleted volumes wait. */
-const TRASH = '.trash';
-/** How large the volumes were that wait there. */
-const SIZES = '.trash-sizes';
-/** The claims that they had, as JSON. */
-const CLAIMS = '.trash-claims';
+const NOTES = [TRASH.sizes, TRASH.claims, TRASH.images];
 /** A million files on a slow card. */
 const REMOVE_MS = 3_600_000;
 
@@ -116,7 +113,7 @@ export async function removeFolder(volume: PersistentVolume, nowMs: number): Pro
 /** Deletes for good what was put away more than three days ago. One failure stops no other. @returns the failures */
 export async function emptyTrash(root: string, nowMs: number): Promise<readonly string[]> {
   const failures: string[] = [];
-  for (const name of await readdir(join(root, TRASH)).catch(() => [])) {
+  for (const name of await readdir(join(root, TRASH.folders)).catch(() => [])) {
     const ageMs = nowMs - Date.parse(name.split('@')[1] ?? '');
     if (!(ageMs > TRASH_MS)) continue; // nor what a person has put there, under a name without a time
     try {
@@ -136,24 +133,25 @@ export async function emptyTrash(root: string, nowMs: number): Promise<readonly 
  * @param sinceMs when the clock was last known to be as it was, by that clock
  */
 export async function correctTrash(root: string, sinceMs: number, byMs: number, nowMs: number): Promise<void> {
-  for (const name of await readdir(join(root, TRASH)).catch(() => [])) {
+  for (const name of await readdir(join(root, TRASH.folders)).catch(() => [])) {
     const [folder = '', time = ''] = name.split('@');
     const putAwayMs = Date.parse(time) + byMs;
     // One that was put away since then has the right time.
     if (!(putAwayMs >= sinceMs + byMs && putAwayMs <= nowMs)) continue;
     const corrected = `${folder}@${new Date(putAwayMs).toISOString()}`;
-    for (const notes of [SIZES, CLAIMS])
+    for (const notes of NOTES)
       await rename(join(root, notes, name), join(root, notes, corrected)).catch(() => undefined); // has none
-    await rename(join(root, TRASH, name), join(root, TRASH, corrected));
+    await rename(join(root, TRASH.folders, name), join(root, TRASH.folders, corrected));
   }
 }
 
 /** What was put away, newest first. */
 export async function deletedVolumes(root: string): Promise<readonly DeletedVolume[]> {
   const found = await Promise.all(
-    (await readdir(join(root, TRASH)).catch(() => [])).map(async (folder) => {
-      const storage = (await readFileIfThere(join(root, SIZES, folder)))?.trim() ?? '0';
-      return { folder, storage };
+    (await readdir(join(root, TRASH.folders)).catch(() => [])).map(async (folder) => {
+      const storage = (await readFileIfThere(join(root, TRASH.sizes, folder)))?.trim() ?? '0';
+      const note = await readFileIfThere(join(root, TRASH.images, folder));
+      return { folder, storage, ...(note === undefined ? {} : { image: JSON.parse(note) as DeletedImage }) };
     }),
   );
   return found.toSorted((a, b) => textOrder(b.folder.split('@')[1], a.folder.split('@')[1]));
@@ -164,7 +162,7 @@ export async function describeDeleted(root: string): Promise<readonly DeletedDet
   const disk = { id: (await readDiskId(root)) ?? '', path: root };
   const found: DeletedDetails[] = [];
   for (const one of await deletedVolumes(root)) {
-    const text = await readFileIfThere(join(root, CLAIMS, one.folder));
+    const text = await readFileIfThere(join(root, TRASH.claims, one.folder));
     const claim = text === undefined ? undefined : (JSON.parse(text) as PersistentVolumeClaim);
     found.push({ ...one, claim, disk, isEmpty: await isEmptyFolder(trashPath(root, one.folder)) });
   }
@@ -173,7 +171,7 @@ export async function describeDeleted(root: string): Promise<readonly DeletedDet
 
 /** Where a deleted volume's data waits. */
 export function trashPath(root: string, folder: string): string {
-  return join(root, TRASH, folder);
+  return join(root, TRASH.folders, folder);
 }
 
 async function isEmptyFolder(path: string): Promise<boolean> {
@@ -187,24 +185,24 @@ async function isEmptyFolder(path: string): Promise<boolean> {
 
 async function putAway(path: string, nowMs: number, storage: string, claim?: PersistentVolumeClaim): Promise<void> {
   const root = dirname(path);
-  await makeFolder(join(root, TRASH));
-  await makeFolder(join(root, SIZES));
-  const folder = `${fitName(basename(path), FOLDER_LENGTH_MAX)}@${new Date(nowMs).toISOString()}`;
-  if (claim !== undefined) await writeFileAtomic(join(root, CLAIMS, folder), JSON.stringify(claim));
-  await writeFileAtomic(join(root, SIZES, folder), `${storage}\n`, 0o644);
-  await rename(path, join(root, TRASH, folder));
+  await makeFolder(join(root, TRASH.folders));
+  await makeFolder(join(root, TRASH.sizes));
+  const folder = trashName(basename(path), nowMs);
+  if (claim !== undefined) await writeFileAtomic(join(root, TRASH.claims, folder), JSON.stringify(claim));
+  await writeFileAtomic(join(root, TRASH.sizes, folder), `${storage}\n`, 0o644);
+  await rename(path, join(root, TRASH.folders, folder));
 }
 
 async function takeBack(root: string, folder: string, path: string): Promise<void> {
-  if (!/^[a-z0-9._-]+@[\dTZ:.-]+$/.test(folder)) throw new FolderError(`${folder} is no folder of a deleted volume`);
-  await rename(join(root, TRASH, folder), path).catch((error: unknown) => {
+  if (!isTrashName(folder)) throw new FolderError(`${folder} is no folder of a deleted volume`);
+  await rename(join(root, TRASH.folders, folder), path).catch((error: unknown) => {
     throw new FolderError(`${folder} is not there any more`, { cause: error });
   });
   await removeNotes(root, folder);
 }
 
 async function removeNotes(root: string, folder: string): Promise<void> {
-  for (const notes of [SIZES, CLAIMS]) await rm(join(root, notes, folder), { force: true });
+  for (const notes of NOTES) await rm(join(root, notes, folder), { force: true });
 }
 
 async function checkDisk(volume: PersistentVolume, root: string): Promise<void> {

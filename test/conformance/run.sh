@@ -34,6 +34,6 @@ status=0
 # Half of a test's time is waiting: more of them run at once than there are cores. Serial ones come last, one by one.
 ginkgo run -procs="${PROCS:-4}" -no-color -timeout=3h -focus="$focus" -skip="${SKIP:-no such test}" "$dir/bin/e2e.test" -- \
   -kubeconfig="$report/kubeconfig" -kubectl-path="$(command -v kubectl)" -provider=skeleton \
-  -report-dir="$report" -repo-root="$dir/kubernetes" -disable-log-dump || status=$?
+  -report-dir="$report" -repo-root="$dir/kubernetes" -disable-log-dump ${E2E_FLAGS:-} || status=$?
 node test/conformance/passed.ts "$report/junit_01.xml" || status=1
 exit "$status"

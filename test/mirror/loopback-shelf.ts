@@ -1,23 +1,28 @@
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { build } from 'esbuild';
 import { NODE_DISK } from '../../src/api/local-volume.ts';
 import { boardsWith, type MirrorRecord } from '../../src/api/mirror-record.ts';
+import { release, type Verdict } from '../../src/api/mirror-rules.ts';
 import type { Node, PersistentVolumeClaim } from '../../src/api/objects.ts';
 import type { ApiClient } from '../../src/client/api-client.ts';
-import { readMirror } from '../../src/client/read-mirror.ts';
+import { readMirror, type SeenVolume } from '../../src/client/read-mirror.ts';
 import { nodes, persistentVolumes } from '../../src/client/resources.ts';
-import { mirroredVolume } from '../../src/controller/volumes/mirror-plan.ts';
+import { mirroredVolume } from '../../src/api/mirror-volume-plan.ts';
 import { clearDaemonFolder } from '../../src/mirror/volume-mount.ts';
 import { issue } from '../../src/pki/pki.ts';
+import { changeRecord } from '../../src/shelf/claims/mirror-changes.ts';
 import { callByLine } from '../../src/wire/line-call.ts';
+import { startApiRelay } from './api-relay.ts';
 import { boardsTree, writeQemu } from './boards-tree.ts';
-import { ForgetfulDisk } from './forgetful-disk.ts';
 import { startTestCluster } from '../apiserver/test-cluster.ts';
 import { clientAs } from '../controller/real-cluster.ts';
+import type { ForgetfulDisk } from '../fake/forgetful-disk.ts';
 import { freePort } from '../fake/free-port.ts';
 import { until } from '../rack/harness.ts';
 
@@ -27,6 +32,15 @@ export interface LoopbackShelf {
   /** Makes a volume with a copy on each of the first `copies` boards. @returns its name */
   create(size: string, copies?: number): Promise<string>;
   record(volume: string): Promise<MirrorRecord>;
+  change(volume: string, rule: (seen: SeenVolume) => Verdict): Promise<void>;
+  /** Takes the volume from its writer, as the controller does. */
+  fence(volume: string): Promise<void>;
+  /** Lets the boards reach the API, or not. */
+  setApi(isThere: boolean): void;
+  /** Has the board's certificates, its disk and the part's run folder. */
+  dir(board: string): string;
+  /** The part as one file, and its arguments for a board. */
+  command(board: string): readonly string[];
   /** Waits until exactly these copies are fresh. */
   untilFresh(volume: string, ...boards: string[]): Promise<void>;
   untilClosed(volume: string): Promise<void>;
@@ -35,9 +49,9 @@ export interface LoopbackShelf {
   /** Waits until the volume is closed. */
   unmount(board: string, volume: string): Promise<void>;
   image(board: string, volume: string): string;
-  disk(board: string): ForgetfulDisk;
+  disk(board: string): Disk;
   /** Signals the board's part and its daemons. */
-  signal(board: string, signal: 'SIGSTOP' | 'SIGCONT'): void;
+  signal(board: string, signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void;
   /** Kills the board's part and its daemons, and forgets its mounts and unflushed writes. */
   pull(board: string): Promise<void>;
   plug(board: string): void;
@@ -45,6 +59,20 @@ export interface LoopbackShelf {
   group(board: string): number;
   close(): Promise<void>;
 }
+
+type Disk = Pick<ForgetfulDisk, 'create' | 'fail' | 'restart' | 'remove'>;
+
+interface ShelfOptions {
+  /** Gives each board a disk of this kind and size; else a plain folder. */
+  readonly disks?: { readonly Kind: new (path: string, seed: number) => Disk; readonly mib: number };
+  /** Addresses in Nodes, where they are not those that the boards listen on. */
+  readonly addresses?: Readonly<Record<string, string>>;
+}
+
+/** As in systemd/bramble-mirror.service. */
+export const NODE_FLAGS = ['--expose-gc', '--max-semi-space-size=2', '--max-old-space-size=100'];
+
+export const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_TRIM_THRESHOLD_: '4194304' };
 
 /** Patience for everything on this shelf. */
 export const WAIT = { timeoutMs: 90_000, everyMs: 100, signal: new AbortController().signal };
@@ -64,20 +92,32 @@ export function enterOwnMounts(): void {
   process.exit(spawnSync('unshare', argv, { stdio: 'inherit', env }).status ?? 1);
 }
 
-/** Starts the shelf. Call enterOwnMounts() first. @param diskMib gives each board a ForgetfulDisk; else a plain folder */
-export async function startShelf(names: readonly string[], diskMib?: number): Promise<LoopbackShelf> {
+/** Starts the shelf. Call enterOwnMounts() first. */
+export async function startShelf(
+  names: readonly string[],
+  { disks, addresses }: ShelfOptions = {},
+): Promise<LoopbackShelf> {
   const cluster = await startTestCluster();
+  const relay = await startApiRelay(cluster.url);
+  // One file, as boards have it: each plug starts it again.
+  const program = join(cluster.folder, 'part.mjs');
+  const banner = { js: "import { createRequire as load } from 'node:module'; const require = load(import.meta.url);" };
+  const entryPoints = [join(import.meta.dirname, 'board-process.ts')];
+  await build({ entryPoints, outfile: program, bundle: true, format: 'esm', platform: 'node', banner });
   const port = await freePort();
-  const env = { ...process.env, PATH: `${await writeQemu(join(cluster.folder, 'bin'))}:${process.env['PATH']}` };
+  const PATH = `${await writeQemu(join(cluster.folder, 'bin'))}:${process.env['PATH']}`;
+  const env = { ...process.env, ...ALLOCATOR, PATH, NODE_COMPILE_CACHE: join(cluster.folder, 'compiled') };
   const dirOf = (board: string): string => join(cluster.folder, board);
   const client = clientAs(cluster, cluster.admin);
-  const hostOf = (board: string): string => `127.0.0.${names.indexOf(board) + 2}`;
-  const diskOf = (board: string): ForgetfulDisk => new ForgetfulDisk(join(dirOf(board), 'disk'));
+  const hostOf = (board: string): string => `127.0.0.${names.indexOf(board) + 1}`;
+  const seed = Date.now() % 1000;
+  const made = new Map(names.map((name, i) => [name, disks && new disks.Kind(join(dirOf(name), 'disk'), seed + i)]));
+  const diskOf = (board: string): Disk => made.get(board) ?? assert.fail(`${board} has a plain folder`);
   const boards: Node[] = [];
   for (const name of names) {
     const path = join(dirOf(name), 'disk');
     await mkdir(path, { recursive: true });
-    if (diskMib !== undefined) await diskOf(name).create(diskMib);
+    if (disks !== undefined) await diskOf(name).create(disks.mib);
     const subject = { commonName: `system:node:${name}`, organizations: ['system:nodes'] };
     const { authority } = cluster;
     const pair = await issue({
@@ -91,7 +131,7 @@ export async function startShelf(names: readonly string[], diskMib?: number): Pr
     for (const [file, text] of Object.entries(files)) await writeFile(join(dirOf(name), file), text, { flush: true });
     const annotations = { [NODE_DISK]: JSON.stringify({ id: name, path, bytes: 2 ** 40 - boards.length }) };
     const status = {
-      addresses: [{ type: 'InternalIP', address: hostOf(name) }],
+      addresses: [{ type: 'InternalIP', address: addresses?.[name] ?? hostOf(name) }],
       conditions: [{ type: 'Ready', status: 'True' }],
     };
     boards.push(
@@ -123,6 +163,12 @@ export async function startShelf(names: readonly string[], diskMib?: number): Pr
       return (await client.create(persistentVolumes, volume)).metadata?.name ?? '';
     },
     record: async (volume) => until('a record', async () => (await readMirror(client, volume, 0))?.record, WAIT),
+    change: async (volume, rule) => changeRecord(client, volume, rule),
+    fence: async (volume) =>
+      shelf.change(volume, (seen) => (seen.record.writer ? release(seen, seen.record.writer, 'unclean') : 'no writer')),
+    setApi: (isThere) => relay.setOpen(isThere),
+    dir: dirOf,
+    command: (board) => [program, relay.url, dirOf(board), board, hostOf(board), String(port)],
     async untilFresh(volume, ...fresh) {
       const isSo = async (): Promise<boolean> =>
         boardsWith(await shelf.record(volume), 'fresh').join() === fresh.join();
@@ -147,32 +193,30 @@ export async function startShelf(names: readonly string[], diskMib?: number): Pr
       if (pid === undefined) throw new Error(`${board} is off`);
       return pid;
     },
-    signal: (board, signal) => void process.kill(-shelf.group(board), signal),
+    signal(board, signal) {
+      try {
+        process.kill(-shelf.group(board), signal);
+      } catch (error) {
+        if (signal !== 'SIGKILL') throw error;
+      }
+    },
     async pull(board) {
       const child = running.get(board);
       if (child === undefined) return;
-      if (child.exitCode === null) {
-        process.kill(-shelf.group(board), 'SIGKILL');
-        await once(child, 'exit');
-      }
+      shelf.signal(board, 'SIGKILL');
+      if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
       running.delete(board);
       await clearDaemonFolder(join(dirOf(board), 'run'));
-      if (diskMib !== undefined) await diskOf(board).restart();
+      await made.get(board)?.restart();
     },
     plug(board) {
-      const argv = [
-        join(import.meta.dirname, 'board-process.ts'),
-        cluster.url,
-        dirOf(board),
-        board,
-        hostOf(board),
-        String(port),
-      ];
+      const argv = [...NODE_FLAGS, ...shelf.command(board)];
       running.set(board, spawn(process.execPath, argv, { env, detached: true, stdio: ['ignore', 2, 2] }));
     },
     async close() {
       await Promise.all(names.map(async (board) => shelf.pull(board)));
-      for (const board of names) await diskOf(board).remove();
+      for (const board of names) await made.get(board)?.remove();
+      relay.close();
       client.close();
       await cluster.close();
     },

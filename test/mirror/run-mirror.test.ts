@@ -1,17 +1,19 @@
 import { existsSync } from 'node:fs';
-import { readFile, symlink } from 'node:fs/promises';
+import { open, readdir, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MIRROR_RUN_DIR, withRecord } from '../../src/api/mirror-record.ts';
-import { release, type Verdict } from '../../src/api/mirror-rules.ts';
-import type { Pod } from '../../src/api/objects.ts';
-import { readMirror, type SeenVolume } from '../../src/client/read-mirror.ts';
+import { MIRROR_RUN_DIR } from '../../src/api/mirror-record.ts';
+import { volumeWith } from '../../src/api/mirror-volume-plan.ts';
+import type { Pod, StorageClass } from '../../src/api/objects.ts';
 import { persistentVolumes } from '../../src/client/resources.ts';
 import { exec, execAny } from '../../src/host/exec.ts';
 import { mountTmpfs } from '../../src/host/mount.ts';
 import { mirroredVolumePlugin } from '../../src/kubelet/volumes/mirrored-volume.ts';
 import type { ClaimedVolume, VolumeHost } from '../../src/kubelet/volumes/volume-plugin.ts';
 import { systemClock } from '../../src/process/clock.ts';
+import { MirroredVolumes } from '../../src/provisioner/mirrored-volumes.ts';
+import { describeDeleted } from '../../src/provisioner/volume-folders.ts';
 import { until } from '../rack/harness.ts';
+import { JournalDisk } from './journal-disk.ts';
 import { enterOwnMounts, startShelf, WAIT, whyNoShelf } from './loopback-shelf.ts';
 import { NumberedWriter } from './numbered-writer.ts';
 
@@ -21,20 +23,9 @@ const { default: t } = await import('tap');
 t.setTimeout(300_000);
 
 void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_000 }, async (t) => {
-  const shelf = await startShelf(['a', 'b'], 128);
+  const shelf = await startShelf(['a', 'b'], { disks: { Kind: JournalDisk, mib: 160 } });
   t.teardown(async () => shelf.close());
   const volume = await shelf.create('32Mi');
-  const change = async (rule: (seen: SeenVolume) => Verdict): Promise<void> => {
-    const once = async (): Promise<unknown> => {
-      const seen = await readMirror(shelf.client, volume, 0);
-      const record = seen === undefined ? 'no record' : rule(seen);
-      if (typeof record === 'string') throw new Error(record);
-      return seen && shelf.client.update(persistentVolumes, withRecord(seen.volume, record));
-    };
-    await until('the record is changed', once, WAIT);
-  };
-  const fence = async (): Promise<void> =>
-    change((seen) => (seen.record.writer === undefined ? 'no writer' : release(seen, seen.record.writer, 'unclean')));
   const hasAll = async (folder: string, { acknowledged }: NumberedWriter, what: string): Promise<void> => {
     const found = (await exec(['cat', join(folder, 'log')])).stdout.trim().split('\n').map(Number);
     const expected = Array.from({ length: acknowledged }, (_, index) => index + 1);
@@ -44,6 +35,13 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
     const [a, b] = await Promise.all(['a', 'b'].map(async (board) => readFile(shelf.image(board, volume))));
     t.ok(a !== undefined && b !== undefined && a.equals(b), what);
     t.equal((await execAny(['e2fsck', '-fn', shelf.image('b', volume)])).code, 0, 'e2fsck finds nothing');
+  };
+
+  /** Changes the last block, which the file system has not used. */
+  const spoil = async (board: string): Promise<void> => {
+    await using image = await open(shelf.image(board, volume), 'r+');
+    await image.write('spoilt', (await image.stat()).size - 4096);
+    await image.sync();
   };
 
   let folder = await shelf.mount('a', volume);
@@ -64,7 +62,7 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await writer.goesOn();
 
   shelf.signal('a', 'SIGSTOP');
-  await fence();
+  await shelf.fence(volume);
   folder = await shelf.mount('b', volume);
   shelf.signal('a', 'SIGCONT');
   await writer.ended;
@@ -78,6 +76,24 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await exec(['dd', `of=${folder}/new`, 'bs=1M', 'iflag=fullblock', 'conv=fsync'], { input: ones });
   await Promise.all([shelf.pull('b'), shelf.pull('a')]);
   await writer.ended;
+  shelf.setApi(false);
+  await spoil('a');
+  for (const board of ['a', 'b']) shelf.plug(board);
+  await t.rejects(shelf.mount('a', volume), /not the last to write/, 'without the API only the last writer may start');
+  const { epoch } = await shelf.record(volume);
+  folder = await shelf.mount('b', volume);
+  await hasAll(folder, writer, 'after a blackout the volume starts without the API');
+  t.ok(
+    (await readFile(shelf.image('a', volume))).subarray(-4096).every((byte) => byte === 0),
+    'on identical copies',
+  );
+  writer = new NumberedWriter(folder);
+  await writer.goesOn();
+  shelf.setApi(true);
+  await until('the session is in the record', async () => (await shelf.record(volume)).epoch > epoch, WAIT);
+  await writer.goesOn();
+  await Promise.all([shelf.pull('b'), shelf.pull('a')]);
+  await writer.ended;
   for (const board of ['a', 'b']) shelf.plug(board);
   await shelf.untilClosed(volume);
   folder = await shelf.mount('a', volume);
@@ -86,6 +102,31 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   const large = async (): Promise<string> => (await execAny(['fallocate', '-l', '40M', join(folder, 'large')])).stderr;
   t.match(await large(), /No space left/, 'the size is a hard limit');
   await shelf.untilFresh(volume, 'a', 'b');
+
+  const agent = new MirroredVolumes({
+    client: shelf.client,
+    nodeName: 'a',
+    clock: systemClock,
+    mirrorDir: join(shelf.dir('a'), 'run'),
+  });
+  for (const text of ['first', 'second']) {
+    const held = await agent.borrow(await shelf.client.get(persistentVolumes, '', volume), 'snapshot', WAIT.signal);
+    const before = (await exec(['head', '-c', '9', join(folder, 'new')])).stdout;
+    await exec(['dd', `of=${folder}/new`, 'conv=notrunc,fsync'], { input: text });
+    t.equal(
+      (await exec(['head', '-c', '9', join(held.folder, 'new')])).stdout,
+      before,
+      `the ${text} snapshot stays as it was`,
+    );
+    t.ok(await held.isIntact());
+    held.release();
+    await until('the snapshot has ended', async () => !existsSync(join(held.folder, '../..')), WAIT);
+  }
+
+  await spoil('b');
+  await shelf.change(volume, ({ record }) => ({ ...record, isCompareAsked: true }));
+  const compared = await until('they are compared', async () => (await shelf.record(volume)).compared, WAIT);
+  t.same([compared.mended, compared.failure], [1, undefined], 'a comparison mends a difference');
   await shelf.unmount('a', volume);
   await areIdentical('repaired copies are identical');
 
@@ -105,7 +146,7 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await t.rejects(shelf.mount('a', volume), /the copy on a is stale/, 'a stale copy does not take over');
 
   // The record of before, as a restore leaves it: far behind the store's revision, and calling both copies fresh.
-  await change(() => ({ ...backup, epoch: backup.epoch - 1_000_000_000 }));
+  await shelf.change(volume, () => ({ ...backup, epoch: backup.epoch - 1_000_000_000 }));
   await t.rejects(shelf.mount('a', volume), /restored from a backup/, 'an old record is not believed');
   shelf.plug('b');
   await until('the copies are compared', async () => (await shelf.record(volume)).epoch > 0, WAIT);
@@ -141,4 +182,22 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
     [],
     'a deleted volume leaves no image',
   );
+
+  const [inA = [], inB = []] = await Promise.all(
+    ['a', 'b'].map(async (board) => describeDeleted(join(shelf.dir(board), 'disk'))),
+  );
+  const [{ folder: name, claim, image } = {}] = inA;
+  t.same([inA.length, inB.map((one) => one.folder)], [1, [name]], 'but in the trash of both boards, under one name');
+  if (name === undefined || claim === undefined || image === undefined) throw new Error('the trash has no notes');
+  const record = { ...image, epoch: Number((await shelf.client.list(persistentVolumes)).metadata.resourceVersion) };
+  const again = volumeWith({ ...claim, metadata: { ...claim.metadata, uid: 'again' } }, {} as StorageClass, {
+    ...record,
+    content: 'unclean',
+    copies: backup.copies,
+  });
+  const annotations = { ...again.metadata?.annotations, 'bramble/restored-from': name };
+  await shelf.client.create(persistentVolumes, { ...again, metadata: { ...again.metadata, annotations } });
+  await hasAll(await shelf.mount('b', 'pvc-again'), writer, 'from where it comes back');
+  await shelf.untilFresh('pvc-again', 'a', 'b');
+  t.same(await readdir(join(shelf.dir('a'), 'disk/.trash')), [], 'on both');
 });

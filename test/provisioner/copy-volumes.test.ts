@@ -10,6 +10,7 @@ import { Doorbell } from '../../src/process/doorbell.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { CopyReports, copyTimes, markCopied } from '../../src/provisioner/copy-marks.ts';
 import { type CopyOptions, runCopies } from '../../src/provisioner/copy-volumes.ts';
+import { MirroredVolumes } from '../../src/provisioner/mirrored-volumes.ts';
 import { CopyError } from '../../src/provisioner/restic.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
 import { createFakeClock } from '../fake/clock.ts';
@@ -49,6 +50,7 @@ function startCopies(t: Test, volumes: readonly PersistentVolume[], more: Partia
       },
       volumes: () => volumes,
       reports,
+      mirrored: new MirroredVolumes({ client: new FakeApiClient(() => new Date()), nodeName: 'w1', clock }),
       open: async () => Promise.reject(new CopyError('no place')),
       asked: new Doorbell(),
       onReport: async () => undefined,

@@ -69,8 +69,11 @@ export function mirroredApp(app: {
   readonly script: string;
   readonly ledger: string;
   readonly boards: readonly string[];
+  readonly storageClass?: string;
+  /** The claim whose last backup its own begins with. */
+  readonly copyFrom?: string;
 }): string {
-  const { name, image, size, script, ledger, boards } = app;
+  const { name, image, size, script, ledger, boards, storageClass = 'mirrored', copyFrom } = app;
   const container = {
     name,
     image,
@@ -84,7 +87,7 @@ export function mirroredApp(app: {
   };
   const claim = {
     accessModes: ['ReadWriteOnce'],
-    storageClassName: 'mirrored',
+    storageClassName: storageClass,
     resources: { requests: { storage: size } },
   };
   const spec = {
@@ -93,7 +96,7 @@ export function mirroredApp(app: {
       metadata: { labels: { app: name } },
       spec: { terminationGracePeriodSeconds: 1, affinity, containers: [container] },
     },
-    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+    volumeClaimTemplates: [{ metadata: { name: 'data', annotations: { 'bramble/copy-from': copyFrom } }, spec: claim }],
     persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
   };
   return JSON.stringify({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name }, spec });

@@ -1,10 +1,10 @@
+import type { MirrorFacts } from '../../api/mirror-volume-plan.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/objects.ts';
 import { claimNamesOf } from '../../api/persistent-volume.ts';
 import type { Informer } from '../../client/informer.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.ts';
 import { WrittenCache } from '../../client/written-cache.ts';
 import type { ControllerContext } from '../controller.ts';
-import type { MirrorFacts } from './mirror-plan.ts';
 
 /** The caches from which both controllers of mirrored volumes gather their facts. */
 export class MirrorCaches {

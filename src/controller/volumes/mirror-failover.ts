@@ -1,5 +1,6 @@
 import { mirrorHealth } from '../../api/mirror-health.ts';
 import { isMirrored, MIRROR_FINALIZER, MIRROR_PROVISIONER, withRecord } from '../../api/mirror-record.ts';
+import type { MirrorFacts } from '../../api/mirror-volume-plan.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { PersistentVolume } from '../../api/objects.ts';
 import { sizeOf } from '../../api/persistent-volume.ts';
@@ -13,7 +14,7 @@ import { runTogether } from '../../process/run-together.ts';
 import { type CreateController, queuedController } from '../controller.ts';
 import { readyStatus } from '../nodes/node-health.ts';
 import { MirrorCaches } from './mirror-facts.ts';
-import { isFencedOff, isStranded, type MirrorFacts, nextRecord } from './mirror-plan.ts';
+import { isFencedOff, isStranded, nextRecord } from './mirror-plan.ts';
 import { deleteReleased } from './provisioned-volumes.ts';
 
 /** For the time that a board has been away, and for Events that would end. */

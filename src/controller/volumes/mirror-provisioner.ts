@@ -1,5 +1,6 @@
 import { isMirrored, MIRROR_PROVISIONER, recordOf } from '../../api/mirror-record.ts';
-import { growth } from '../../api/local-volume-plan.ts';
+import { freeOn, growth, withWishes } from '../../api/local-volume-plan.ts';
+import { mirroredVolume } from '../../api/mirror-volume-plan.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { CSIDriver, PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../api/objects.ts';
 import { annotationOf, classOfClaim, SELECTED_NODE, sizeOf, STORAGE_PROVISIONER } from '../../api/persistent-volume.ts';
@@ -10,7 +11,6 @@ import { csiDrivers, persistentVolumeClaims, persistentVolumes, storageClasses }
 import { runTogether } from '../../process/run-together.ts';
 import { type CreateController, queuedController, queueEach, splitKey } from '../controller.ts';
 import { MirrorCaches } from './mirror-facts.ts';
-import { freeOn, mirroredVolume } from './mirror-plan.ts';
 
 /** Key of the class and its driver; a claim's key has a slash. */
 const CLASS = 'class';
@@ -117,8 +117,12 @@ export const createMirrorProvisioner: CreateController = (context) => {
     if (claim === undefined || isDeleting(claim)) return true;
     if (!claim.spec?.volumeName)
       return annotationOf(claim, STORAGE_PROVISIONER) !== MIRROR_PROVISIONER || provision(claim, signal);
-    const volume = caches.written.get('', claim.spec.volumeName);
-    return volume === undefined || grow(claim, volume, signal);
+    const found = caches.written.get('', claim.spec.volumeName);
+    if (found === undefined || !isMirrored(found) || claim.status?.phase !== 'Bound') return true;
+    const wished = withWishes(found, claim);
+    const volume = wished === found ? found : await client.update(persistentVolumes, wished, { signal });
+    if (volume !== found) caches.written.put(volume);
+    return grow(claim, volume, signal);
   };
 
   const controller = queuedController({

@@ -1,13 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isConditionTrue } from '../../api/condition.ts';
-import { copyReportOf, NODE_COPY_REPORTS } from '../../api/copy-reports.ts';
+import { NODE_COPY_REPORTS } from '../../api/copy-reports.ts';
 import { whyNotCopied } from '../../api/local-volume-plan.ts';
+import { boardsWith } from '../../api/mirror-record.ts';
+import { annotationOf } from '../../api/persistent-volume.ts';
 import { rfc3339 } from '../../api/time.ts';
 import { COPY_ASKED } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import { nodes, persistentVolumeClaims } from '../../client/resources.ts';
+import { persistentVolumeClaims } from '../../client/resources.ts';
 import { callControlBoard } from '../call-board.ts';
 import { readClaimPlace } from './claim-list.ts';
+import type { ClaimPlace } from './claim-place.ts';
 
 /** One copy of a claim. */
 export interface ClaimCopy {
@@ -44,24 +46,18 @@ export async function copyAndWait(
   name: string,
   { isStrict = false } = {},
 ): Promise<string> {
-  const { board, volumeName } = await askForCopy(client, namespace, name);
+  await askForCopy(client, namespace, name);
   for (;;) {
-    const node = await client.get(nodes, '', board);
+    const place = await readClaimPlace(client, namespace, name);
+    const { asked, id = '', warning, failure = isStrict ? warning : undefined, noFolder } = place.backup;
     // Somebody may have asked again meanwhile: the answer to that is as good.
-    const { annotations } = (await client.get(persistentVolumeClaims, namespace, name)).metadata ?? {};
-    const {
-      asked,
-      id = '',
-      warning,
-      failure = isStrict ? warning : undefined,
-      noFolder,
-    } = copyReportOf(node, volumeName);
-    const isAnswered = asked === annotations?.[COPY_ASKED];
+    const isAnswered = asked === annotationOf(place.claim, COPY_ASKED);
     if (isAnswered && failure === undefined) return `${name}@${id.slice(0, 8)}`;
-    const why = isAnswered ? failure : isConditionTrue(node, 'Ready') ? noFolder : `${board} has fallen silent`;
+    const silent = silentBoards(place);
+    const why = isAnswered ? failure : silent === undefined ? noFolder : `${silent} has fallen silent`;
     if (why !== undefined) throw new Error(`claim ${name} was not copied: ${why}`);
-    if (node.metadata?.annotations?.[NODE_COPY_REPORTS] === undefined)
-      throw new Error(`${board} runs an older release, which does not say when a copy is made`);
+    if (place.node !== undefined && annotationOf(place.node, NODE_COPY_REPORTS) === undefined)
+      throw new Error(`${place.home} runs an older release, which does not say when a copy is made`);
     await sleep(LOOK_MS);
   }
 }
@@ -77,18 +73,19 @@ export async function listClaimCopies(client: ApiClient, namespace: string, clai
   }));
 }
 
-async function askForCopy(
-  client: ApiClient,
-  namespace: string,
-  name: string,
-): Promise<{ board: string; volumeName: string }> {
-  const { claim, volume, home = '', node } = await readClaimPlace(client, namespace, name);
-  if (volume === undefined) throw new Error(`claim ${name} has no volume yet: it gets one with its first pod`);
-  const why = whyNotCopied(volume);
+async function askForCopy(client: ApiClient, namespace: string, name: string): Promise<void> {
+  const place = await readClaimPlace(client, namespace, name);
+  if (place.volume === undefined) throw new Error(`claim ${name} has no volume yet: it gets one with its first pod`);
+  const why = whyNotCopied(place.volume);
   if (why !== undefined) throw new Error(why);
-  if (node === undefined || !isConditionTrue(node, 'Ready'))
-    throw new Error(`the data of claim ${name} is on ${home}, which is silent`);
+  const silent = silentBoards(place);
+  if (silent !== undefined) throw new Error(`the data of claim ${name} is on ${silent}, which is silent`);
   const body = { metadata: { annotations: { [COPY_ASKED]: new Date().toISOString() } } };
   await client.patch(persistentVolumeClaims, { namespace, name }, { type: 'merge', body });
-  return { board: home, volumeName: claim.spec?.volumeName ?? '' };
+}
+
+/** The boards that have the data, if none of them is up. */
+function silentBoards({ home = '', isUp, mirror }: ClaimPlace): string | undefined {
+  if (mirror === undefined) return isUp ? undefined : home;
+  return mirror.usable.length > 0 ? undefined : boardsWith(mirror.record, 'fresh').join(' and ');
 }

@@ -1,9 +1,8 @@
-import { copyTimeOf } from '../../api/copy-reports.ts';
 import { mirrorHealth } from '../../api/mirror-health.ts';
 import { boardsWith, recordOf } from '../../api/mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf, classOfClaim, requestedSize, sizeOf } from '../../api/persistent-volume.ts';
-import { copiesOf, COPY_SCHEDULE } from '../../api/volume-copies.ts';
+import { COPY_SCHEDULE } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
 import { type ClaimPlace, placeOf } from './claim-place.ts';
@@ -45,7 +44,7 @@ export async function readClaimObjects(client: ApiClient, namespace?: string): P
 export function summarizeClaims(objects: ClaimObjects): readonly ClaimSummary[] {
   return objects.claims.map((claim) => {
     const { namespace = '', name = '' } = claim.metadata ?? {};
-    const { volume, home, node } = placeOf(claim, objects);
+    const { volume, home, backup } = placeOf(claim, objects);
     const record = volume === undefined ? undefined : recordOf(volume);
     const health = record === undefined ? undefined : mirrorHealth(record, objects.nodes, { namespace, name });
     return {
@@ -56,7 +55,7 @@ export function summarizeClaims(objects: ClaimObjects): readonly ClaimSummary[] 
       size: String(volume === undefined ? requestedSize(claim) : sizeOf(volume)),
       storageClass: classOfClaim(claim),
       schedule: annotationOf(claim, COPY_SCHEDULE) ?? null,
-      lastCopy: copyTimeOf(node, copiesOf(namespace, name)) ?? null,
+      lastCopy: backup.time ?? null,
     };
   });
 }

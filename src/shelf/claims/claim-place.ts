@@ -1,5 +1,7 @@
 import { isConditionTrue } from '../../api/condition.ts';
+import { copyStateOf } from '../../api/copy-reports.ts';
 import { homeOf } from '../../api/local-volume-plan.ts';
+import { isUsableOn, type MirrorRecord, recordOf } from '../../api/mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 
 /** Where a claim's data is; each part is undefined when the cluster does not have it. */
@@ -9,6 +11,10 @@ export interface ClaimPlace {
   readonly home: string | undefined;
   readonly node: Node | undefined;
   readonly isUp: boolean;
+  /** For a mirrored claim, which has no home: its record, and the running boards on which a pod could have it. */
+  readonly mirror: { readonly record: MirrorRecord; readonly usable: readonly string[] } | undefined;
+  /** How its backups stand. */
+  readonly backup: ReturnType<typeof copyStateOf>;
 }
 
 /** The claim's volume, and the board that has it. */
@@ -19,5 +25,12 @@ export function placeOf(
   const volume = volumes.find(({ metadata }) => metadata?.name === claim.spec?.volumeName);
   const home = volume === undefined ? undefined : homeOf(volume);
   const node = nodes.find(({ metadata }) => metadata?.name === home);
-  return { volume, home, node, isUp: node !== undefined && isConditionTrue(node, 'Ready') };
+  const isUp = node !== undefined && isConditionTrue(node, 'Ready');
+  const record = volume && recordOf(volume);
+  const usable = nodes.flatMap((one) => {
+    const board = one.metadata?.name ?? '';
+    const isThere = volume !== undefined && isUsableOn(volume, board) && isConditionTrue(one, 'Ready');
+    return isThere ? [board] : [];
+  });
+  return { volume, home, node, isUp, mirror: record && { record, usable }, backup: copyStateOf(volume, node) };
 }

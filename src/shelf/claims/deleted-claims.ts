@@ -11,6 +11,8 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, persistentVolumes } from '../../client/resources.ts';
 import { callBoard } from '../call-board.ts';
 
+type InTrash = DeletedDetails & { readonly node: Node };
+
 /** The data of a deleted claim: a folder in a board's trash, or a volume that its class has retained. */
 export interface DeletedClaim {
   readonly namespace: string;
@@ -19,7 +21,9 @@ export interface DeletedClaim {
   readonly time: string;
   readonly size: string;
   readonly board: string;
-  readonly trash?: DeletedDetails & { readonly node: Node };
+  readonly trash?: InTrash;
+  /** For a mirrored claim: its images in the trash of all boards, `trash` among them. */
+  readonly images?: readonly InTrash[];
   readonly retained?: PersistentVolume;
 }
 
@@ -35,7 +39,13 @@ export async function listDeleted(
       return { ...deletedClaimOf(one), size: one.storage, board, trash: { ...one, node } };
     }),
   );
-  const inTrash = (await Promise.all(onBoards)).flat();
+  const sameData = Map.groupBy((await Promise.all(onBoards)).flat(), ({ trash }) => trash?.folder);
+  const inTrash = [...sameData.values()].flatMap((all): readonly DeletedClaim[] => {
+    const mirrored = all.filter(({ trash }) => trash?.image !== undefined);
+    const [first] = mirrored;
+    const [board, images] = [mirrored.map((one) => one.board).join(), mirrored.flatMap(({ trash }) => trash ?? [])];
+    return first === undefined ? all : [{ ...first, board, images }];
+  });
   const retained = (await client.list(persistentVolumes)).items.filter(isRetained).map((volume): DeletedClaim => {
     const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
     const time = volume.status?.lastPhaseTransitionTime ?? '';

@@ -1,13 +1,15 @@
 import { isConditionTrue } from '../../api/condition.ts';
 import { homeOf, isClosedToPods, isDiskLost, roomiest } from '../../api/local-volume-plan.ts';
-import { FOLDER_FINALIZER } from '../../api/local-volume.ts';
+import { FOLDER_FINALIZER, NODE_DISK, parseVolumeDisk } from '../../api/local-volume.ts';
+import type { MirrorCopy, MirrorRecord } from '../../api/mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
-import { requestedSize } from '../../api/persistent-volume.ts';
+import { annotationOf, requestedSize } from '../../api/persistent-volume.ts';
 import { parseUnits } from '../../api/quantity.ts';
 import { ownMarks } from '../../api/remembered-claim.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
+import { readMirror } from '../../client/read-mirror.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
 import { listClaimCopies } from './claim-copies.ts';
 import { readClaimPlace } from './claim-list.ts';
@@ -32,6 +34,7 @@ export async function freeClaim(client: ApiClient, name: string, options: FreeOp
   }
   const { claim, volume, home, node, isUp } = place;
   if (volume === undefined) return `claim ${name} has no volume: nothing is to be given up`;
+  if (place.mirror !== undefined) return freeMirrored(client, claim, options);
   if (home === undefined) throw new Error(`the volume of claim ${name} is not on one board: nothing is lost`);
   if (isUp && !isDiskLost(volume, node))
     throw new Error(
@@ -46,6 +49,51 @@ export async function freeClaim(client: ApiClient, name: string, options: FreeOp
     return `claim ${name} begins ${start}. Should ${home} come back, its data can be had there for three days: bramble claim deleted`;
   await letGo(client, volume);
   return `claim ${name} begins ${start}`;
+}
+
+/** Whether the board still has the disk of its copy; undefined when it does not say. One with a new card has its old name. */
+function hasDiskOf({ disk }: MirrorCopy, node: Node | undefined): boolean | undefined {
+  const has = parseVolumeDisk(node && annotationOf(node, NODE_DISK));
+  return has && has.id === disk;
+}
+
+/** Whether all boards of a mirrored volume are up with other disks, as after `bramble flash --restore`. */
+export function hasLostAllDisks({ copies }: MirrorRecord, all: readonly Node[]): boolean {
+  const up = all.filter((node) => isConditionTrue(node, 'Ready'));
+  return copies.every(
+    (copy) =>
+      hasDiskOf(
+        copy,
+        up.find(({ metadata }) => metadata?.name === copy.board),
+      ) === false,
+  );
+}
+
+/** @throws Error while a running board has a fresh copy */
+async function freeMirrored(
+  client: ApiClient,
+  claim: PersistentVolumeClaim,
+  { fromCopy, to }: FreeOptions,
+): Promise<string> {
+  const { name = '' } = claim.metadata ?? {};
+  const seen = await readMirror(client, claim.spec?.volumeName ?? '', Date.now());
+  if (seen === undefined) throw new Error(`claim ${name} has no mirrored volume`);
+  const up = (await client.list(nodes)).items.filter((node) => isConditionTrue(node, 'Ready'));
+  const nodeOf = (board: string | undefined): Node | undefined => up.find(({ metadata }) => metadata?.name === board);
+  const kept = seen.record.copies.find(
+    (copy) => copy.state === 'fresh' && hasDiskOf(copy, nodeOf(copy.board)) === true,
+  );
+  if (kept !== undefined)
+    throw new Error(
+      `${kept.board}, which has a fresh copy of claim ${name}, is up: nothing is lost. To delete the data: kubectl delete pvc ${name}`,
+    );
+  const writer = seen.record.writer?.board;
+  const silentBoard = nodeOf(writer) === undefined ? writer : undefined;
+  const start =
+    fromCopy === true
+      ? await beginWithCopy(client, claim, { to, silentBoard, isMirrored: true })
+      : await beginEmpty(client, claim, silentBoard);
+  return `claim ${name} begins ${start}. Should a board with a fresh copy come back, that can be had for three days: bramble claim deleted`;
 }
 
 /** The board that gets a claim's data: `to`, or the one with the most room. `except` is the board that has it now. @throws Error when none can take it */
@@ -73,7 +121,11 @@ export async function chooseBoard(
 async function beginWithCopy(
   client: ApiClient,
   claim: PersistentVolumeClaim,
-  { to, silentBoard }: { readonly to: string | undefined; readonly silentBoard: string | undefined },
+  {
+    to,
+    silentBoard,
+    isMirrored = false,
+  }: { to: string | undefined; silentBoard: string | undefined; isMirrored?: boolean },
 ): Promise<string> {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   const node = await chooseBoard(client, claim, { to });
@@ -82,7 +134,7 @@ async function beginWithCopy(
     throw new Error(`there is no copy of claim ${name} on the boards that are up: nothing was changed`);
   await takeVolume(
     client,
-    await makeVolumeAhead(client, claim, { node, annotations: { [COPY_FROM]: copy.name } }),
+    await makeVolumeAhead(client, claim, { node, isMirrored, annotations: { [COPY_FROM]: copy.name } }),
     silentBoard,
   );
   return `with its last copy, on ${node.metadata?.name}: ${copy.name} of ${copy.time}`;

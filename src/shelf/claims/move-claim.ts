@@ -2,30 +2,29 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isConditionTrue } from '../../api/condition.ts';
 import { copyReportOf } from '../../api/copy-reports.ts';
 import { homeOf, whyNotCopied } from '../../api/local-volume-plan.ts';
-import { controllerRefOf } from '../../api/object-facts.ts';
-import type { PersistentVolume, Pod } from '../../api/objects.ts';
-import { claimNamesOf } from '../../api/persistent-volume.ts';
-import { isPodTerminal } from '../../api/pod-facts.ts';
-import { ignoring, isReason } from '../../api/status.ts';
+import { isMirrored } from '../../api/mirror-record.ts';
+import type { PersistentVolume } from '../../api/objects.ts';
+import { isReason } from '../../api/status.ts';
 import { COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.ts';
-import { systemClock } from '../../process/clock.ts';
+import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
 import { callBoard } from '../call-board.ts';
-import { drainBoard, setUnschedulable } from '../lifecycle/drain-board.ts';
 import type { Progress } from '../progress.ts';
 import { copyAndWait } from './claim-copies.ts';
 import { readClaimPlace } from './claim-list.ts';
+import { whyPodsStay, withPodsStopped } from './claim-pods.ts';
 import { chooseBoard } from './free-claim.ts';
-import { makeVolumeAhead, takeVolume, volumeAheadOf } from './volume-ahead.ts';
+import { moveMirrored } from './move-mirrored.ts';
+import { dropVolume, makeVolumeAhead, takeVolume, volumeAheadOf } from './volume-ahead.ts';
 
 interface MoveOptions {
   readonly namespace: string;
   readonly to?: string | undefined;
+  /** For a mirrored claim: the board whose copy goes. */
+  readonly from?: string | undefined;
   readonly progress: Progress;
 }
 
-const STOP_MS = 600_000;
 const LOOK_MS = 500;
 
 /**
@@ -35,7 +34,7 @@ const LOOK_MS = 500;
 export async function moveClaim(
   client: ApiClient,
   name: string,
-  { namespace, to, progress }: MoveOptions,
+  { namespace, to, from, progress }: MoveOptions,
 ): Promise<string> {
   const begun = volumeAheadOf((await client.list(persistentVolumes)).items, { namespace, name });
   const place = await readClaimPlace(client, namespace, name).catch((error: unknown) => {
@@ -47,6 +46,8 @@ export async function moveClaim(
   }
   const { claim, volume, home = '', isUp } = place;
   if (volume === undefined) throw new Error(`claim ${name} has no volume yet: it gets one with its first pod`);
+  if (isMirrored(volume)) return moveMirrored(client, claim, { to, from, progress });
+  if (from !== undefined && from !== home) throw new Error(`claim ${name} is on ${home}, not on ${from}`);
   if (home === to) return `claim ${name} is on ${to}`;
   const why = whyNotCopied(volume) ?? (await whyPodsStay(client, namespace, name));
   if (why !== undefined) throw new Error(why);
@@ -54,12 +55,7 @@ export async function moveClaim(
   // Pods may have run since an interrupted move made its copy, so that one is not used.
   if (begun !== undefined) await dropVolume(client, begun);
   const node = await chooseBoard(client, claim, { to, except: home });
-  const wasOpen = await setUnschedulable(client, home, true);
-  try {
-    const only = (pod: Pod): boolean => uses(pod, namespace, name);
-    await progress.stage(`stop the pods of ${name}`, async () =>
-      drainBoard(client, home, { timeoutMs: STOP_MS, clock: systemClock, only }),
-    );
+  await withPodsStopped(client, { namespace, name, boards: [home], progress }, async () => {
     const copy = await progress.stage(`copy ${name}`, async () =>
       copyAndWait(client, namespace, name, { isStrict: true }),
     );
@@ -72,9 +68,7 @@ export async function moveClaim(
         throw error;
       });
     await takeVolume(client, ahead);
-  } finally {
-    if (wasOpen) await setUnschedulable(client, home, false);
-  }
+  });
   return `claim ${name} is on ${node.metadata?.name}`;
 }
 
@@ -87,21 +81,4 @@ async function untilFilled(client: ApiClient, volume: PersistentVolume): Promise
     if (why !== undefined) throw new Error(`${board} has not got the data: ${why}`);
     await sleep(LOOK_MS);
   }
-}
-
-/** A pod without a controller would not come back, and a DaemonSet's comes back on a cordoned board. */
-export async function whyPodsStay(client: ApiClient, namespace: string, name: string): Promise<string | undefined> {
-  const staying = (await client.list(pods, { namespace })).items.find((pod) => {
-    const kind = controllerRefOf(pod)?.kind;
-    return uses(pod, namespace, name) && !isPodTerminal(pod) && (kind === undefined || kind === 'DaemonSet');
-  });
-  return staying && `pod ${namespace}/${staying.metadata?.name} uses claim ${name} and cannot move: delete it first`;
-}
-
-function uses(pod: Pod, namespace: string, name: string): boolean {
-  return pod.metadata?.namespace === namespace && [...claimNamesOf(pod).values()].includes(name);
-}
-
-async function dropVolume(client: ApiClient, { metadata }: PersistentVolume): Promise<void> {
-  await client.delete(persistentVolumes, { namespace: '', name: metadata?.name ?? '' }).catch(ignoring('NotFound'));
 }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isConditionTrue } from '../../api/condition.ts';
 import { homeOf } from '../../api/local-volume-plan.ts';
 import { type DeletedDetails, FOLDER_FINALIZER, VOLUME_RESTORED } from '../../api/local-volume.ts';
+import { copyBoards, isMirrored } from '../../api/mirror-record.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf } from '../../api/persistent-volume.ts';
@@ -53,13 +54,17 @@ export async function restoreClaim(
     await takeVolume(client, await reserve(client, retained));
     return `claim ${name} has its volume ${retained.metadata?.name} again${others}`;
   }
-  if (trash === undefined || !isConditionTrue(trash.node, 'Ready'))
+  const images = chosen.images?.filter(({ node }) => isConditionTrue(node, 'Ready'));
+  if (trash === undefined || (images === undefined ? !isConditionTrue(trash.node, 'Ready') : images.length === 0))
     throw new Error(`the data of claim ${name} is on ${board}, which is silent`);
-  const claim = trash.claim ?? there.items[0] ?? plainClaim(chosen, trash);
+  const kept = (images?.[0] ?? trash).claim;
+  const claim = kept ?? there.items[0] ?? plainClaim(chosen, trash);
   const beginning = { node: trash.node, disk: trash.disk, annotations: { [VOLUME_RESTORED]: trash.folder } };
-  await takeVolume(client, await makeVolumeAhead(client, claim, beginning));
-  const unknown =
-    trash.claim === undefined ? '. Its labels and annotations were not kept: apply its manifest again' : '';
+  await takeVolume(
+    client,
+    await makeVolumeAhead(client, claim, images === undefined ? beginning : { ...beginning, images }),
+  );
+  const unknown = kept === undefined ? '. Its labels and annotations were not kept: apply its manifest again' : '';
   return `claim ${name} has its data of ${chosen.time} again, on ${board}${others}${unknown}`;
 }
 
@@ -87,9 +92,10 @@ async function untilPutAway(
     const { claimRef, persistentVolumeReclaimPolicy: policy } = volume.spec ?? {};
     if (claimRef?.namespace !== namespace || claimRef.name !== name || !claimRef.uid || claimRef.uid === uid)
       return false;
-    const isHeld = volume.metadata?.finalizers?.includes(FOLDER_FINALIZER) === true;
+    const isHeld = volume.metadata?.finalizers?.includes(FOLDER_FINALIZER) === true || isMirrored(volume);
+    const boards = [homeOf(volume), ...copyBoards(volume)];
     const isGoing = policy === 'Delete' || isDeleting(volume) || volume.status?.phase !== 'Released';
-    return isHeld && isGoing && up.some(({ metadata }) => metadata?.name === homeOf(volume));
+    return isHeld && isGoing && up.some(({ metadata }) => boards.includes(metadata?.name));
   };
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
     const late = (await client.list(persistentVolumes)).items.find(isOnItsWay);

@@ -1,16 +1,24 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { localVolume } from '../../api/local-volume-plan.ts';
-import { LOCAL_PROVISIONER, NODE_DISK, parseVolumeDisk, type VolumeDisk } from '../../api/local-volume.ts';
+import {
+  type DeletedDetails,
+  LOCAL_PROVISIONER,
+  NODE_DISK,
+  parseVolumeDisk,
+  type VolumeDisk,
+} from '../../api/local-volume.ts';
+import { isMirrored } from '../../api/mirror-record.ts';
+import { mirroredVolume, volumeWith } from '../../api/mirror-volume-plan.ts';
 import { isDeleting } from '../../api/object-facts.ts';
-import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
+import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../api/objects.ts';
 import { annotationOf, claimNamesOf, classOfClaim, PROVISIONED_BY } from '../../api/persistent-volume.ts';
 import { claimOfVolume } from '../../api/remembered-claim.ts';
 import { ignoring } from '../../api/status.ts';
 import { COPY_ASKED, COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { findObject } from '../../client/find-object.ts';
-import { persistentVolumeClaims, persistentVolumes, pods, storageClasses } from '../../client/resources.ts';
+import { nodes, persistentVolumeClaims, persistentVolumes, pods, storageClasses } from '../../client/resources.ts';
 
 /**
  * A claim gets other data in two steps: a volume is made ahead and reserved for the claim's name, then the claim is made anew.
@@ -23,6 +31,12 @@ interface Beginning {
   /** The node's disk for new volumes unless set. */
   readonly disk?: Pick<VolumeDisk, 'id' | 'path'> | undefined;
   readonly annotations: Readonly<Record<string, string>>;
+  /** Whether it is a new mirrored volume, with its first copy on the node if that has room. */
+  readonly isMirrored?: boolean;
+  /** For a mirrored volume from the trash. */
+  readonly images?: readonly (DeletedDetails & { readonly node: Node })[];
+  /** Another name than the claim's, so that no claim gets the volume yet. */
+  readonly reservedFor?: string;
 }
 
 const GONE_MS = 300_000;
@@ -32,23 +46,71 @@ const LOOK_MS = 250;
 export async function makeVolumeAhead(
   client: ApiClient,
   claim: PersistentVolumeClaim,
-  { node, disk = parseVolumeDisk(annotationOf(node, NODE_DISK)), annotations }: Beginning,
+  beginning: Beginning,
 ): Promise<PersistentVolume> {
+  const { node, disk = parseVolumeDisk(annotationOf(node, NODE_DISK)), annotations, images } = beginning;
   if (disk === undefined) throw new Error(`${node.metadata?.name} does not tell where its volumes are`);
   const { namespace = '', name = '' } = claim.metadata ?? {};
-  const others = (await client.list(persistentVolumes)).items;
+  const { items: others, metadata: listed } = await client.list(persistentVolumes);
   // A class that has been deleted since must not keep the data from coming back.
   const storageClass = (await client.list(storageClasses)).items.find(
     ({ metadata }) => metadata?.name === classOfClaim(claim),
   ) ?? { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', provisioner: LOCAL_PROVISIONER };
-  const own = { ...claim, metadata: { ...claim.metadata, uid: randomUUID() } };
-  const volume = localVolume({ claim: own, storageClass, node, disk, others });
+  const own = {
+    ...claim,
+    metadata: { ...claim.metadata, uid: randomUUID(), resourceVersion: listed.resourceVersion ?? '' },
+  };
+  const volume =
+    beginning.isMirrored === true || images !== undefined
+      ? await mirroredAhead(client, { claim: own, storageClass, others }, beginning)
+      : localVolume({ claim: own, storageClass, node, disk, others });
   const { [COPY_FROM]: _, [COPY_ASKED]: __, ...kept } = volume.metadata?.annotations ?? {};
+  const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name: beginning.reservedFor ?? name };
   return client.create(persistentVolumes, {
     ...volume,
     metadata: { ...volume.metadata, annotations: { ...kept, ...annotations } },
-    spec: { ...volume.spec, claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name } },
+    spec: { ...volume.spec, claimRef },
   });
+}
+
+async function mirroredAhead(
+  client: ApiClient,
+  {
+    claim,
+    storageClass,
+    others,
+  }: { claim: PersistentVolumeClaim; storageClass: StorageClass; others: readonly PersistentVolume[] },
+  { node, annotations, images }: Beginning,
+): Promise<PersistentVolume> {
+  const image = images?.[0]?.image;
+  if (images !== undefined && image !== undefined) {
+    const copies = images.flatMap(({ node: { metadata }, disk }) =>
+      disk === undefined
+        ? []
+        : { board: metadata?.name ?? '', disk: disk.id, path: disk.path, state: 'fresh' as const },
+    );
+    if (copies.length === 0) throw new Error('the boards that keep the data do not say where: try again');
+    const epoch = Number(claim.metadata?.resourceVersion);
+    return volumeWith(claim, storageClass, { epoch, content: 'unclean', ...image, copies });
+  }
+  const { [COPY_FROM]: _, ...own } = claim.metadata?.annotations ?? {};
+  const wished = { ...claim, metadata: { ...claim.metadata, annotations: { ...own, ...annotations } } };
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const users = await usersOf(client, namespace, name);
+  const facts = { nodes: (await client.list(nodes)).items, volumes: others, users, siblings: [], nowMs: Date.now() };
+  const volume = mirroredVolume(wished, storageClass, node.metadata?.name, facts);
+  if (typeof volume === 'string') throw new Error(volume);
+  return volume;
+}
+
+/** The pods that name the claim. */
+export async function usersOf(client: ApiClient, namespace: string, name: string): Promise<readonly Pod[]> {
+  return (await client.list(pods, { namespace })).items.filter((pod) => [...claimNamesOf(pod).values()].includes(name));
+}
+
+/** Deletes a volume that no claim has. */
+export async function dropVolume(client: ApiClient, { metadata }: PersistentVolume): Promise<void> {
+  await client.delete(persistentVolumes, { namespace: '', name: metadata?.name ?? '' }).catch(ignoring('NotFound'));
 }
 
 /** The volume that an interrupted command has made ahead for the claim. */
@@ -59,7 +121,8 @@ export function volumeAheadOf(
   return volumes.find((volume) => {
     const { claimRef } = volume.spec ?? {};
     const isReserved = claimRef?.namespace === namespace && claimRef.name === name && !claimRef.uid;
-    return isReserved && !isDeleting(volume) && annotationOf(volume, PROVISIONED_BY) === LOCAL_PROVISIONER;
+    const isOurs = annotationOf(volume, PROVISIONED_BY) === LOCAL_PROVISIONER || isMirrored(volume);
+    return isReserved && !isDeleting(volume) && isOurs;
   });
 }
 
@@ -89,9 +152,7 @@ export async function deleteClaim(
   silentBoard?: string,
 ): Promise<void> {
   const { namespace = '', name = '', uid = '' } = claim.metadata ?? {};
-  const users = (await client.list(pods, { namespace })).items.filter(
-    (pod) => Boolean(pod.spec?.nodeName) && [...claimNamesOf(pod).values()].includes(name),
-  );
+  const users = (await usersOf(client, namespace, name)).filter((pod) => Boolean(pod.spec?.nodeName));
   await client
     .delete(persistentVolumeClaims, { namespace, name }, { preconditions: { uid } })
     .catch(ignoring('NotFound'));

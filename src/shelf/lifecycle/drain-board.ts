@@ -51,20 +51,15 @@ export async function answered<T>(ask: () => Promise<T>, clock: Clock): Promise<
 export async function drainBoard(
   client: ApiClient,
   board: string,
-  { timeoutMs, clock, only = () => true }: { timeoutMs: number; clock: Clock; only?: (pod: Pod) => boolean },
+  { timeoutMs, clock, only }: { timeoutMs: number; clock: Clock; only?: (pod: Pod) => boolean },
 ): Promise<void> {
   const endMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
-    const exposed = await answered(async () => lastFreshCopies(client, board), clock);
-    if (exposed.length > 0) {
-      if (clock.monotonicMs() >= endMs)
-        throw new Error(`${board} has the only fresh copy of ${exposed.join(', ')}: see bramble status`);
-      await clock.sleepMs(LOOK_MS, new AbortController().signal);
-      continue;
-    }
+    // One claim's pods may leave whatever the other claims need: the board stays on.
+    if (only === undefined) await untilFreshElsewhere(client, board, { timeoutMs: endMs - clock.monotonicMs(), clock });
     const fieldSelector = `spec.nodeName=${board}`;
     const { items } = await answered(async () => client.list(pods, { fieldSelector }), clock);
-    const left = items.filter(moves).filter(only);
+    const left = items.filter(moves).filter(only ?? (() => true));
     if (left.length === 0) return;
     const refusals = await Promise.all(left.map(async (pod) => answered(async () => evict(client, pod), clock)));
     if (clock.monotonicMs() >= endMs) {
@@ -72,6 +67,20 @@ export async function drainBoard(
       throw new Error(`still on ${board}: ${names}. ${refusals.find((why) => why !== undefined) ?? ''}`.trim());
     }
     await clock.sleepMs(LOOK_MS, new AbortController().signal);
+  }
+}
+
+/** Waits until no mirrored claim would be away without this board. @throws Error that names those that would */
+export async function untilFreshElsewhere(
+  client: ApiClient,
+  board: string,
+  { timeoutMs, clock }: { timeoutMs: number; clock: Clock },
+): Promise<void> {
+  for (const endMs = clock.monotonicMs() + timeoutMs; ; await clock.sleepMs(LOOK_MS, new AbortController().signal)) {
+    const exposed = await answered(async () => lastFreshCopies(client, board), clock);
+    if (exposed.length === 0) return;
+    if (clock.monotonicMs() >= endMs)
+      throw new Error(`${board} has the only fresh copy of ${exposed.join(', ')}: see bramble status`);
   }
 }
 

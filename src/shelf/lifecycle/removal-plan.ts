@@ -1,5 +1,5 @@
 import { isConditionTrue } from '../../api/condition.ts';
-import { copyReportOf, copyTimeOf } from '../../api/copy-reports.ts';
+import { copyTimeOf } from '../../api/copy-reports.ts';
 import { homeOf, isDiskLost, whyNotCopied } from '../../api/local-volume-plan.ts';
 import { boardsWith, recordOf } from '../../api/mirror-record.ts';
 import { controllerRefOf } from '../../api/object-facts.ts';
@@ -56,11 +56,10 @@ export function planRemoval(facts: RemovalFacts): RemovalPlan {
   const copiesKept: { namespace: string; name: string }[] = [];
   for (const claim of facts.claims) {
     const { namespace = '', name = '' } = claim.metadata ?? {};
-    const { volume, home, node: itsNode } = placeOf(claim, facts);
+    const { volume, home, backup } = placeOf(claim, facts);
     if (volume === undefined) continue;
     if (home !== board) {
-      if (copyReportOf(itsNode, volume.metadata?.name ?? '').place === `board ${board}`)
-        copiesKept.push({ namespace, name });
+      if (backup.place === `board ${board}`) copiesKept.push({ namespace, name });
       continue;
     }
     const copied = copyTimeOf(node, copiesOf(namespace, name));

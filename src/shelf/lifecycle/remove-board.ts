@@ -16,7 +16,9 @@ import { callBoard, callControlBoard } from '../call-board.ts';
 import { copyAndWait, copyClaim } from '../claims/claim-copies.ts';
 import { readClaimObjects } from '../claims/claim-list.ts';
 import { chooseBoard, freeClaim } from '../claims/free-claim.ts';
-import { moveClaim, whyPodsStay } from '../claims/move-claim.ts';
+import { whyPodsStay } from '../claims/claim-pods.ts';
+import { moveClaim } from '../claims/move-claim.ts';
+import { replaceCopiesOn } from '../claims/move-mirrored.ts';
 import { refillClaims } from '../claims/refill-claims.ts';
 import type { Progress } from '../progress.ts';
 import { answered, drainBoard, setUnschedulable } from './drain-board.ts';
@@ -128,6 +130,7 @@ async function takeOut(
   for (const line of plan.lines) progress.say(line);
   await options.agree();
   if (node !== undefined) await setUnschedulable(client, board, true);
+  if (plan.isUp) await replaceCopiesOn(client, board, progress);
   if (plan.isUp)
     await progress.stage(`drain ${board}`, async () =>
       drainBoard(client, board, { timeoutMs: DRAIN_MS, clock: systemClock }),

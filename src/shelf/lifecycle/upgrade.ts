@@ -5,6 +5,8 @@ import { hasChange, type KnownBoard, knowBoards, obstacles, rollOut, type Rollou
 export interface UpgradeOptions extends RolloutOptions {
   /** Workers to leave as they are, such as one that is off. */
   readonly without: readonly string[];
+  /** Settles when the board's mirrored claims could do without it. An upgrade waits for that; the way back does not. */
+  readonly untilSpare?: (board: string) => Promise<void>;
   /** Only check. */
   readonly isDryRun: boolean;
 }
@@ -42,6 +44,7 @@ export async function upgrade(
       }),
   ]);
   if (!isDryRun) {
+    for (const { link } of steps) await options.untilSpare?.(link.name);
     for (const { link, release } of missing)
       await progress.stage(`${link.name} gets ${release.version}`, async () => link.upload(release));
     const saver = steps.find(({ state }) => state.role === 'control' && state.trial === undefined)?.link;

@@ -1,9 +1,9 @@
 import { readyControlBoards } from '../../api/control-boards.ts';
-import { copyReportOf, copyTimeOf, storeCopyReportOf } from '../../api/copy-reports.ts';
+import { storeCopyReportOf } from '../../api/copy-reports.ts';
 import { isDiskLost, whyNoCopies } from '../../api/local-volume-plan.ts';
 import type { KubeObject, Node, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf } from '../../api/persistent-volume.ts';
-import { copiesOf, COPY_ASKED, COPY_SCHEDULE, copySchedule } from '../../api/volume-copies.ts';
+import { COPY_ASKED, COPY_SCHEDULE, copySchedule } from '../../api/volume-copies.ts';
 import { placeOf } from '../claims/claim-place.ts';
 import { ago } from './ago.ts';
 import type { Problem } from './shelf-status.ts';
@@ -28,10 +28,9 @@ export function copyProblems(shelf: Shelf): readonly Problem[] {
 
 function claimProblem(shelf: Shelf, claim: PersistentVolumeClaim): Problem | undefined {
   const { namespace = '', name = '' } = claim.metadata ?? {};
-  const { volume, home, node } = placeOf(claim, shelf);
+  const { volume, home, node, backup } = placeOf(claim, shelf);
   const [about, named] = [`claim ${namespace}/${name}`, `${name} --namespace ${namespace}`];
-  const { failure, warning, noFolder, place } = copyReportOf(node, volume?.metadata?.name ?? '');
-  const time = copyTimeOf(node, copiesOf(namespace, name));
+  const { failure, warning, noFolder, place, time } = backup;
   const last = lastSuccess(time, shelf.nowMs);
   if (volume !== undefined && noFolder !== undefined) {
     const next = isDiskLost(volume, node)

@@ -16,6 +16,7 @@ import { createLocalProvisioner } from '../../../src/controller/volumes/local-pr
 import { createLocalStorage } from '../../../src/controller/volumes/local-storage.ts';
 import { createMirrorFailover } from '../../../src/controller/volumes/mirror-failover.ts';
 import { createMirrorProvisioner } from '../../../src/controller/volumes/mirror-provisioner.ts';
+import { changeRecord, leaving } from '../../../src/shelf/claims/mirror-changes.ts';
 import { boardWithDisk, mirroredVolumeOf, mirrorRecord } from '../../fake/mirror-objects.ts';
 import { claimOf } from '../../fake/storage-objects.ts';
 import { startCluster } from '../cluster.ts';
@@ -132,12 +133,26 @@ void t.test('with only a stale copy left, claim and pod are told its age and the
   t.match(said[0], /w2 stale since 2026-01-01T00:00:00Z.*bramble claim accept-loss data -n home --board w2$/);
 });
 
-void t.test('a mirrored claim that asks for backups is told that it gets none', async (t) => {
+void t.test("a mirrored volume repeats its claim's wish for backups, since boards may not read claims", async (t) => {
   const shelf = await shelfOf(t, [boardWithDisk('w1'), boardWithDisk('w2')]);
   await shelf.settle();
   shelf.bind(mirrorRecord({ w1: 'fresh', w2: 'fresh' }), { 'bramble/copy': 'nightly' });
   await shelf.settle();
-  t.equal((await shelf.events('NeverCopied')).length, 1);
+  t.equal((await shelf.client.get(persistentVolumes, '', 'v')).metadata?.annotations?.['bramble/copy'], 'nightly');
+  t.same(await shelf.events('NeverCopied'), []);
+});
+
+void t.test('a copy that is to leave gets a successor, and goes only when that is fresh', async (t) => {
+  const shelf = await shelfOf(
+    t,
+    ['w1', 'w2', 'w3'].map((name) => boardWithDisk(name)),
+  );
+  shelf.bind(leaving(mirrorRecord({ w1: 'fresh', w2: 'fresh' }), 'w1'));
+  await shelf.settle();
+  t.same(await shelf.copies(), ['w1 fresh', 'w2 fresh', 'w3 partial']);
+  await changeRecord(shelf.client, 'v', () => leaving(mirrorRecord({ w1: 'fresh', w2: 'fresh', w3: 'fresh' }), 'w1'));
+  await shelf.settle();
+  t.same(await shelf.copies(), ['w1 retired', 'w2 fresh', 'w3 fresh']);
 });
 
 void t.test('a copy whose board stays away is replaced, and retired only when its successor is fresh', async (t) => {

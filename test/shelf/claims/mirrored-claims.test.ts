@@ -1,14 +1,20 @@
 import t from 'tap';
-import { boardsWith, type MirrorRecord, recordOf } from '../../../src/api/mirror-record.ts';
-import { nodes, persistentVolumeClaims, persistentVolumes } from '../../../src/client/resources.ts';
+import { boardsWith, copyBoards, type MirrorRecord, recordOf } from '../../../src/api/mirror-record.ts';
+import { isDeleting } from '../../../src/api/object-facts.ts';
+import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../../src/client/resources.ts';
 import { acceptClaimLoss } from '../../../src/shelf/claims/accept-loss.ts';
 import { readClaimObjects, summarizeClaims } from '../../../src/shelf/claims/claim-list.ts';
+import { convertClaim } from '../../../src/shelf/claims/convert-claim.ts';
+import { freeClaim } from '../../../src/shelf/claims/free-claim.ts';
+import { changeRecord, untilRecord } from '../../../src/shelf/claims/mirror-changes.ts';
+import { moveClaim } from '../../../src/shelf/claims/move-claim.ts';
+import { replaceCopiesOn } from '../../../src/shelf/claims/move-mirrored.ts';
 import { drainBoard } from '../../../src/shelf/lifecycle/drain-board.ts';
 import { mirrorProblems } from '../../../src/shelf/status/mirror-problems.ts';
 import { FakeApiClient } from '../../fake/api-client.ts';
 import { createFakeClock } from '../../fake/clock.ts';
 import { boardWithDisk, mirroredVolumeOf, mirrorRecord } from '../../fake/mirror-objects.ts';
-import { claimOf } from '../../fake/storage-objects.ts';
+import { claimOf, classOf } from '../../fake/storage-objects.ts';
 
 function shelfOf(record: MirrorRecord, lost = ''): FakeApiClient {
   const client = new FakeApiClient(() => new Date(0));
@@ -56,3 +62,88 @@ void t.test('drainBoard() waits while the board has the only fresh copy', async 
   await clock.advance(12_000);
   await refused;
 });
+
+const HOME = {
+  namespace: 'home',
+  progress: {
+    stage: async <T>(_: string, act: (note: () => void) => Promise<T>) => act(() => undefined),
+    say: () => undefined,
+  },
+};
+
+void t.test('moveClaim() places a copy, and waits until it is fresh', async (t) => {
+  const client = shelfOf(mirrorRecord({ w1: 'fresh', w2: 'fresh' }));
+  client.seed(nodes, boardWithDisk('small', 0.5));
+  await t.rejects(moveClaim(client, 'data', { ...HOME, to: 'w9' }), /there is no board w9/);
+  await t.rejects(moveClaim(client, 'data', { ...HOME, to: 'small' }), /small has no room of 1Gi/);
+  await t.rejects(moveClaim(client, 'data', { ...HOME, from: 'w3' }), /w3 has no copy/);
+  const moved = moveClaim(client, 'data', { ...HOME, from: 'w2' });
+  const placed = await untilRecord(client, 'v', { isSo: ({ copies }) => copies.length === 3, needs: [] });
+  t.same(
+    placed.copies.map(({ board, state, isLeaving = false }) => [board, state, isLeaving]),
+    [
+      ['w1', 'fresh', false],
+      ['w2', 'fresh', true],
+      ['w3', 'partial', false],
+    ],
+  );
+  await changeRecord(client, 'v', () => ({
+    ...placed,
+    copies: placed.copies.map((copy) => ({ ...copy, state: 'fresh' })),
+  }));
+  t.equal(await moved, 'claim data is on w1 and w3');
+});
+
+void t.test('replaceCopiesOn() waits for a successor, and stops when its board falls silent', async (t) => {
+  const client = shelfOf(mirrorRecord({ w1: 'fresh', w2: 'fresh' }));
+  const refused = t.rejects(replaceCopiesOn(client, 'w1', HOME.progress), /w3 is silent/);
+  await untilRecord(client, 'v', { isSo: ({ copies }) => copies[0]?.isLeaving === true, needs: [] });
+  const body = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
+  await client.patch(nodes, { namespace: '', name: 'w3' }, { type: 'merge', body }, { subresource: 'status' });
+  await refused;
+});
+
+void t.test('a conversion that fails leaves the claim as it was, and no volume that a claim could get', async (t) => {
+  const client = shelfOf(mirrorRecord({ w1: 'fresh', w2: 'fresh' }));
+  client.seed(storageClasses, classOf({ name: 'local' }, 'local.bramble', 'WaitForFirstConsumer'));
+  await t.rejects(convertClaim(client, 'data', { ...HOME, to: 'nas' }), /--to must be local: got "nas"/);
+  client.onRequest = async (_method, _path, body) =>
+    'since' in (body as object) ? { failure: 'the disk is full' } : { value: 1 };
+  await t.rejects(convertClaim(client, 'data', { ...HOME, to: 'local' }), /the disk is full/);
+  t.equal((await client.get(persistentVolumeClaims, 'home', 'data')).spec?.volumeName, 'v');
+  const { items } = await client.list(persistentVolumes);
+  t.same(
+    items.filter((one) => !isDeleting(one)).map(({ metadata }) => metadata?.name),
+    ['v'],
+  );
+  t.same(
+    (await client.list(nodes)).items.filter(({ spec }) => spec?.unschedulable === true),
+    [],
+  );
+});
+
+void t.test(
+  'freeClaim() gives a mirrored claim up only when no fresh copy runs, and then fills it from its backup',
+  async (t) => {
+    const record = { ...mirrorRecord({ w1: 'fresh', w2: 'stale' }), backup: { time: '2026-01-01T03:00:00.000Z' } };
+    await t.rejects(freeClaim(shelfOf(record), 'data', HOME), /w1, which has a fresh copy of claim data, is up/);
+    const client = shelfOf(record, 'w1');
+    t.equal(summarizeClaims(await readClaimObjects(client))[0]?.lastCopy, record.backup.time);
+    const control = boardWithDisk('c1', 0);
+    client.seed(nodes, {
+      ...control,
+      metadata: { ...control.metadata, labels: { 'node-role.kubernetes.io/control-plane': '' } },
+    });
+    client.onRequest = async () => ({ value: [{ id: '3f2a91bc00', time: record.backup.time, place: 'board w3' }] });
+    await freeClaim(client, 'data', { ...HOME, fromCopy: true });
+    const volume = await client.get(
+      persistentVolumes,
+      '',
+      (await client.get(persistentVolumeClaims, 'home', 'data')).spec?.volumeName ?? '',
+    );
+    t.same(
+      [volume.metadata?.annotations?.['bramble/copy-from'], recordOf(volume)?.isFilling, copyBoards(volume).toSorted()],
+      ['data@3f2a91bc', true, ['w2', 'w3']],
+    );
+  },
+);

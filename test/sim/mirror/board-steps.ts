@@ -20,7 +20,7 @@ export function* open(world: World, board: Board): Steps {
   if (typeof record === 'object') {
     board.link = undefined;
     yield;
-    board.note = rules.freshNote(record, writer.session);
+    board.note = rules.writerNote(record, writer.session);
     const others = boardsWith(record, 'fresh').filter((name) => name !== board.name);
     const peers = new Map(others.map((name) => [name, { ...newPeer(), isRequired: true, base: note?.session }]));
     board.session = { writer, peers, record, isWriting: false, isFrozen: true, isSwapping: false };
@@ -119,7 +119,12 @@ export function* close(world: World, board: Board): Steps {
   }
   if (board.session !== session) return;
   board.session = undefined;
-  yield* world.swap((seen) => world.makeup.rules.release(seen, session.writer, 'clean'));
+  yield* world.swap((seen) => {
+    const { writer } = seen.record;
+    const content = writer?.session === session.writer.session ? 'clean' : 'unclean';
+    const isOurs = writer?.board === board.name && board.session === undefined && !board.isBusy;
+    return isOurs ? world.makeup.rules.release(seen, writer, content) : 'not ours';
+  });
 }
 
 /** Has a lost peer marked stale, and only then goes on without it. */
@@ -136,7 +141,7 @@ export function* drop(world: World, board: Board, session: Session, name: string
   if (peer.link === undefined) peer.isRequired = false;
 }
 
-function* swapAsWriter(
+export function* swapAsWriter(
   world: World,
   board: Board,
   session: Session,
@@ -149,7 +154,7 @@ function* swapAsWriter(
   const record = yield* world.swap(rule);
   const isStored = typeof record === 'object' && board.session === session;
   if (isStored) session.record = record;
-  if (isStored && slip !== 'writes no note after a swap') board.note = rules.freshNote(record, session.writer.session);
+  if (isStored && slip !== 'writes no note after a swap') board.note = rules.writerNote(record, session.writer.session);
   const isFenced = typeof record === 'string' && rules.whyFenced(world.read(), session.writer) !== undefined;
   if (isFenced && board.session === session) board.session = undefined;
   session.isSwapping = false;
@@ -177,7 +182,8 @@ function* link(world: World, { writer }: Session, other: Board): Steps<{ link: n
   const { rules } = world.makeup;
   const seen = world.read();
   if (other.isBusy || other.session !== undefined || world.oneIn(10)) return null;
-  if (rules.whyNoLink(seen, writer, other.name, other.note) !== undefined) return null;
+  if (rules.whyNoLink(seen, { board: writer.board, session: writer.session }, other.name, other.note) !== undefined)
+    return null;
   const { session = '' } = other.note ?? {};
   if (copyOn(seen.record, other.name)?.state === 'partial') other.note = { ...rules.partialNote(seen.record), session };
   other.link = world.unique();
@@ -201,6 +207,6 @@ function* settle(world: World): Steps {
   if (typeof record === 'object' && world.put(version, record)) world.counts.settles += 1;
 }
 
-function newPeer(): Peer {
+export function newPeer(): Peer {
   return { isRequired: false, link: undefined, behind: 0, base: undefined };
 }

@@ -11,6 +11,8 @@ const SLIPS: readonly Slip[] = [
   'says fresh before the last pass',
   'forgets writes that the peer had not flushed',
   'ignores a restore during its swap',
+  'resumes without making the copies identical',
+  'resumes without a board that is silent',
 ];
 
 function changed(seen: SeenRecord, change: Partial<MirrorRecord>): SeenRecord {
@@ -43,6 +45,9 @@ const WRONG_RULES: Readonly<Record<string, Partial<typeof rules>>> = {
       return rules.settle(seen, new Map([...notes, ...silent.map((board) => [board, nothing] as const)]));
     },
   },
+  'a copy agrees to a resume after another writer': { whyNoResume: () => undefined },
+  'a resume leaves out a copy that was being repaired': { resume: (note) => note?.record ?? 'not the last writer' },
+  'a resumed copy keeps its session': { resumedNote: (note) => rules.resumedNote(note, note.session) },
   'copies made after the backup are overlooked': {
     settle: (seen, notes) =>
       rules.settle(seen, new Map([...notes].map(([board, note]) => [board, note && { ...note, boards: [] }]))),

@@ -2,6 +2,7 @@ import { copyOn } from '../../../src/api/mirror-record.ts';
 import * as rules from '../../../src/api/mirror-rules.ts';
 import { Random } from '../raft/random.ts';
 import { close, drop, open, repair, write } from './board-steps.ts';
+import { adopt, resume } from './resume-steps.ts';
 import { type Board, type Makeup, newCopy, type Steps, World } from './world.ts';
 
 const STEPS = 1200;
@@ -17,6 +18,8 @@ export function simulateMirror(seed: number, makeup: Makeup = { rules }): World 
   const random = new Random(seed);
   const world = new World(random, makeup);
   const faultEvery = world.pick([15, 40, 100]);
+  // Half of the seeds do without: the rarest bugs of the other rules need all of a run's steps.
+  const hasBlackouts = seed % 2 === 0;
   let running: Running[] = [];
   let backup = { record: world.record, version: world.version };
 
@@ -38,12 +41,16 @@ export function simulateMirror(seed: number, makeup: Makeup = { rules }): World 
     (board) => running.push({ board: undefined, steps: replace(world, board) }),
     () => (backup = { record: world.record, version: world.version }),
     () => world.oneIn(2) && restore(),
+    ...(hasBlackouts ? [() => world.boards.forEach(pullPlug)] : []),
   ];
   const work: readonly ((board: Board) => Steps)[] = [
     (board) => open(world, board),
     (board) => write(world, board),
     (board) => repair(world, board, world.pick(world.boards).name),
     (board) => (world.oneIn(4) ? close(world, board) : notice(world, board)),
+    ...(hasBlackouts
+      ? [(board: Board) => (board.session ? adopt(world, board, board.session) : resume(world, board))]
+      : []),
   ];
 
   for (let step = 0; step < STEPS; step += 1) {

@@ -14,7 +14,9 @@ export type Slip =
   | 'writes no note after a swap'
   | 'says fresh before the last pass'
   | 'forgets writes that the peer had not flushed'
-  | 'ignores a restore during its swap';
+  | 'ignores a restore during its swap'
+  | 'resumes without making the copies identical'
+  | 'resumes without a board that is silent';
 
 /** What a run is made with: the product's rules, or planted ones. */
 export interface Makeup {
@@ -69,7 +71,7 @@ export class World {
   writes = 0;
   /** Swaps that were sent and given up: the store may still get them. */
   readonly late: { readonly version: number; readonly record: MirrorRecord }[] = [];
-  readonly counts = { opens: 0, takeovers: 0, repairs: 0, settles: 0 };
+  readonly counts = { opens: 0, takeovers: 0, repairs: 0, settles: 0, resumes: 0, adoptions: 0 };
   #numbers = 0;
 
   constructor(random: Random, makeup: Makeup) {

@@ -11,9 +11,10 @@ const MOUNT = `device=$(losetup --find --show "$0"); exec 3<"$device"; losetup -
 
 /**
  * A board's disk: an ext4 in a file. A power cut loses what was not flushed, as far as that lies in the page cache or in the
- * journal, which includes the first write to each block of an allocated image. An overwritten block is not forgotten.
+ * journal, which includes the first write to each block of an allocated image. An overwritten block is not forgotten:
+ * ../fake/forgetful-disk.ts does that too, and costs a process.
  */
-export class ForgetfulDisk {
+export class JournalDisk {
   readonly #path: string;
 
   /** @param path where it is mounted; its file lies beside that */

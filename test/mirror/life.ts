@@ -1,0 +1,148 @@
+/**
+ * The life of one claim on the rack, by the commands that people type, under a numbered writer whose acknowledgements are
+ * noted outside.
+ *
+ *   node test/mirror/life.ts
+ *   node test/mirror/life.ts --steps backup,blackout
+ */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { boardsWith } from '../../src/api/mirror-record.ts';
+import { exec } from '../../src/host/exec.ts';
+import { BUSYBOX_IMAGE } from '../../src/rack/rack-images.ts';
+import { openRack, stopwatch, until } from '../rack/harness.ts';
+import { Ledger, mirroredApp, NUMBERED_WRITER, PATIENT, untilMirrored } from '../rack/mirrored-apps.ts';
+
+const { values } = parseArgs({ options: { steps: { type: 'string' } } });
+const rack = await openRack('cluster', PATIENT.signal);
+const named = (role: string): string[] => rack.layout.boards.filter((one) => one.role === role).map(({ name }) => name);
+const [workers, control] = [named('worker'), named('control')];
+const app = `life-${Date.now().toString(36)}`;
+const [claim, pod] = [`data-${app}-0`, `${app}-0`];
+const [ledger, second] = [new Ledger(), new Ledger()];
+
+async function bramble(...argv: string[]): Promise<string> {
+  const options = { env: { KUBECONFIG: rack.paths.kubeconfig }, timeoutMs: PATIENT.timeoutMs };
+  const { stdout } = await exec([process.execPath, join(rack.paths.checkout, 'dist/src/main.js'), ...argv], options);
+  console.log(`$ bramble ${argv.join(' ')}\n${stdout.trim()}`);
+  return stdout;
+}
+
+async function start(name: string, its: Ledger, more: { storageClass?: string; copyFrom?: string }): Promise<void> {
+  const address = `${rack.layout.hostAddress} ${await its.listen(rack.layout.hostAddress)}`;
+  const spec = { name, image: BUSYBOX_IMAGE, size: '32Mi', script: NUMBERED_WRITER, ledger: address, boards: workers };
+  await rack.kubectl(['apply', '-f', '-'], mirroredApp({ ...spec, ...more }));
+  await its.goesOn();
+}
+
+/** Does work that ends the pod, and waits for its successor. */
+async function restarting(work: () => Promise<unknown>): Promise<void> {
+  const { starts } = ledger;
+  await work();
+  await ledger.goesOn(starts);
+}
+
+async function field(kind: string, name: string, path: string): Promise<string> {
+  return rack.kubectl(['get', kind, name, '-o', `jsonpath={${path}}`]);
+}
+
+const STEPS: Readonly<Record<string, () => Promise<void>>> = {
+  async 'to-mirrored'() {
+    await restarting(async () => bramble('claim', 'convert', claim, '--to', 'mirrored'));
+    assert.equal(await field('pvc', claim, '.spec.storageClassName'), 'mirrored');
+    await untilMirrored(rack, app);
+  },
+  async backup() {
+    const { acknowledged, starts } = ledger;
+    await bramble('claim', 'copy', claim, '--wait');
+    assert.match(await bramble('claim', 'list'), new RegExp(`${claim} .* fresh; .* fresh .* 20\\d\\d-.* yes`));
+    assert.equal(ledger.starts, starts);
+    second.acknowledged = acknowledged;
+    await start(`${app}-copy`, second, { copyFrom: claim });
+    await rack.kubectl(['delete', 'statefulset', `${app}-copy`, '--wait=false']);
+  },
+  async compare() {
+    const { name, record, peer } = await untilMirrored(rack, app);
+    const image = `${record.copies.find(({ board }) => board === peer)?.path}/.mirrors/${name}/image`;
+    const options = ['bs=4k', 'seek=7000', 'count=1', 'conv=notrunc,fsync'];
+    await rack.exec(peer, ['dd', 'if=/dev/urandom', `of=${image}`, ...options]);
+    assert.match(await bramble('claim', 'compare', claim), /^1 MiB .* were mended/);
+  },
+  async grow() {
+    await rack.kubectl(['patch', 'pvc', claim, '-p', '{"spec":{"resources":{"requests":{"storage":"64Mi"}}}}']);
+    await rack.kubectl(['wait', 'pvc', claim, '--for=condition=FileSystemResizePending']);
+    await restarting(async () => rack.kubectl(['delete', 'pod', pod]));
+    await rack.kubectl([
+      'exec',
+      pod,
+      '--',
+      'sh',
+      '-c',
+      'dd if=/dev/zero of=/data/large bs=1M count=40 && rm /data/large',
+    ]);
+    await rack.kubectl(['wait', 'pvc', claim, '--for=jsonpath={.status.capacity.storage}=64Mi']);
+  },
+  async move() {
+    const { writer, peer } = await untilMirrored(rack, app);
+    const third = control[0] ?? '';
+    for (const [from, to] of [
+      [peer, third],
+      [third, peer],
+    ] as const) {
+      await bramble('claim', 'move', claim, '--from', from, '--to', to);
+      const isMoved = async (): Promise<boolean> =>
+        (await untilMirrored(rack, app)).record.copies.map(({ board }) => board).join() === [writer, to].join();
+      await until(`the copy has left ${from}`, isMoved, PATIENT);
+    }
+    await restarting(async () => bramble('claim', 'move', claim, '--to', peer));
+    assert.equal(await field('pod', pod, '.spec.nodeName'), peer);
+  },
+  async trash() {
+    await rack.kubectl(['scale', 'statefulset', app, '--replicas=0']);
+    await rack.kubectl(['delete', 'pvc', claim]);
+    const isListed = async (): Promise<boolean> =>
+      new RegExp(`${claim} .* w\\d,w\\d`).test(await bramble('claim', 'deleted'));
+    await until('both boards have put it away', isListed, { ...PATIENT, everyMs: 3_000 });
+    const [, time] = new RegExp(`${claim} .* w\\d,w\\d +(\\S+)`).exec(await bramble('claim', 'deleted')) ?? [];
+    await bramble('claim', 'restore', `${claim}@${time}`);
+    await restarting(async () => rack.kubectl(['scale', 'statefulset', app, '--replicas=1']));
+    await untilMirrored(rack, app);
+  },
+  async blackout() {
+    const before = await untilMirrored(rack, app);
+    // Autonomy saves a new pod and its volume within seconds.
+    for (let times = 0; times < 20; times += 1) await ledger.goesOn();
+    await restarting(async () => rack.pull(...workers, ...control).then(async () => rack.plug(...workers)));
+    console.log('the pod writes again, with the control boards off');
+    const { starts } = ledger;
+    await rack.restore();
+    const isAdopted = async (): Promise<boolean> => (await untilMirrored(rack, app)).record.epoch > before.record.epoch;
+    await until('the record names the new session', isAdopted, PATIENT);
+    await ledger.goesOn();
+    assert.equal(ledger.starts, starts, 'the pod runs on when the API returns');
+    assert.equal(boardsWith((await untilMirrored(rack, app)).record, 'fresh').length, 2);
+  },
+  async 'to-local'() {
+    await restarting(async () => bramble('claim', 'convert', claim, '--to', 'local'));
+    assert.match(await field('pv', await field('pvc', claim, '.spec.volumeName'), '.spec.local.path'), /^\//);
+  },
+};
+
+try {
+  const steps = values.steps?.split(',') ?? Object.keys(STEPS);
+  await start(app, ledger, { storageClass: steps[0] === 'to-mirrored' ? 'local' : 'mirrored' });
+  for (const name of steps) {
+    const [step, elapsed] = [STEPS[name], stopwatch()];
+    if (step === undefined) throw new Error(`--steps takes ${Object.keys(STEPS).join(',')}: got ${name}`);
+    await step();
+    assert.deepEqual([...ledger.losses, ...second.losses], []);
+    console.log(
+      `${name}: done in ${elapsed()} ms; ${ledger.acknowledged} acknowledged in ${ledger.starts} starts, none lost`,
+    );
+  }
+} finally {
+  for (const one of [ledger, second]) one.close();
+  await rack.restore();
+  await rack.tryKubectl(['delete', 'statefulset', '--ignore-not-found', '--wait=false', app, `${app}-copy`]);
+}
