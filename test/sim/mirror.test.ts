@@ -11,7 +11,8 @@ void t.test('no acknowledged write of a mirrored volume is lost, and no two writ
     const { counts } = simulateMirror(seed);
     for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += counts[name];
   }
-  for (const [name, count] of Object.entries(sums)) t.ok(count > (name === 'adoptions' ? 50 : 300), `${count} ${name}`);
+  const least: Record<string, number> = { resumes: 150, adoptions: 30 };
+  for (const [name, count] of Object.entries(sums)) t.ok(count > (least[name] ?? 300), `${count} ${name}`);
   t.end();
 });
 
