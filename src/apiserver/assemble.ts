@@ -112,6 +112,7 @@ export async function assemble(options: ApiServerOptions, outside: Outside): Pro
     audiences,
     nowMs,
     outside: others,
+    expiredBoardsCaPem: options.renewsExpiredBoards === true ? await readFile(options.clientCaFile, 'utf8') : undefined,
     ...requestHeader,
     ...tokenWebhook,
   });

@@ -43,6 +43,8 @@ export interface ApiServerOptions {
   readonly tlsCertFile: string;
   readonly tlsPrivateKeyFile: string;
   readonly clientCaFile: string;
+  /** Whether a Node's expired certificate may ask for a new one; see authentication/expired-boards.ts. */
+  readonly renewsExpiredBoards?: boolean;
   readonly serviceAccountIssuer: string;
   readonly serviceAccountSigningKeyFile: string;
   /** Further keys whose tokens are believed; the signing key's own always is. */

@@ -1,14 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { HomeNetworks } from '../api/moved-address.ts';
 import { type BoardConfig, loadBoardConfig } from '../bootstrap/board-config.ts';
 import { type BoardFiles, boardFiles } from '../bootstrap/board-files.ts';
+import { inPresentNetwork, noteNetworks } from '../bootstrap/home-networks.ts';
 import type { Log } from '../process/log.ts';
 import { findOwnAddress } from '../host/own-address.ts';
 import { probeTcp } from '../wire/tcp-probe.ts';
 
 /** The board that this process runs on. No clients here: the store has none, and would have their code in memory. */
 export interface Board {
+  /** Its `apiAddress` is in the present network. */
   readonly config: BoardConfig;
+  readonly networks: HomeNetworks;
   readonly files: BoardFiles;
   readonly address: string;
   readonly interfaceName: string;
@@ -29,8 +33,11 @@ export async function openBoard(log: Log, signal: AbortSignal): Promise<Board> {
   const config = await loadBoardConfig(files.config);
   for (let said = false; ; said = true) {
     const own = await findOwnAddress(config.interfaceName);
-    if (own !== undefined)
-      return { config, files, log, interfaceName: own.interfaceName, address: config.nodeAddress ?? own.address };
+    if (own !== undefined) {
+      const networks = await noteNetworks(files.networks, own);
+      const place = { networks, interfaceName: own.interfaceName, address: config.nodeAddress ?? own.address };
+      return { ...place, config: inPresentNetwork(config, networks), files, log };
+    }
     if (!said) log.warn('this board has no IPv4 address yet: waiting for one');
     await sleep(ADDRESS_AGAIN_MS, undefined, { signal });
   }

@@ -14,7 +14,8 @@ export async function openApiServers(board: Board): Promise<ApiServers> {
   const caHash = publicKeyHash(readFileSync(join(files.pki, 'ca.crt')));
   const floating = config.apiAddress === undefined ? [] : [`https://${config.apiAddress}:${API_PORT}`];
   const first = config.role === 'control' ? [LOCAL_API, ...floating] : floating;
-  const servers = new ApiServers({ path: files.apiServers, caHash, ownAddress: address, first, log });
+  const paths = { path: files.apiServers, heardPath: files.heardBoards };
+  const servers = new ApiServers({ ...paths, caHash, ownAddress: address, first, log });
   await servers.load();
   return servers;
 }

@@ -19,7 +19,7 @@ const BUMP = ['--bump-revision=1000000000', '--mark-compacted'];
  * @param program the command line of `bramble`
  */
 export async function restoreAtJoin(
-  { files, config, address, log }: Omit<Board, 'interfaceName'>,
+  { files, config, address, log }: Omit<Board, 'interfaceName' | 'networks'>,
   program: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {

@@ -6,7 +6,8 @@ import { sharedApiNames } from '../bootstrap/board-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { labelControlBoard } from '../bootstrap/control-label.ts';
 import { announcementOf } from '../bootstrap/discovery.ts';
-import { promoteWhenReady, readStoreMember, type StoreMember, writeStoreMember } from '../bootstrap/join-store.ts';
+import { readHeardBoards } from '../bootstrap/heard-boards.ts';
+import { memberUrls, promoteWhenReady, readStoreMember, type StoreMember, writeStoreMember } from '../bootstrap/join-store.ts';
 import { storeClientTls } from '../bootstrap/join.ts';
 import { runSettingsPublisher } from '../bootstrap/publish-settings.ts';
 import { publishCluster } from '../bootstrap/publish.ts';
@@ -33,6 +34,7 @@ import { EtcdClient } from '../store/client/etcd-client.ts';
 import { API_PORT, type Board, serverIdentity } from './board.ts';
 import { parseServerFlags } from './flags/api-server-flags.ts';
 import { localClient } from './local-client.ts';
+import { followFormerNetworks, untilAddressIsFree } from './new-router.ts';
 import { liftOwnRemoval } from './own-removal.ts';
 import { HEALTH_PATHS, runPartServer } from './part-server.ts';
 import { runPage } from './run-page.ts';
@@ -109,12 +111,22 @@ async function promote({ config, files, log }: Board, member: StoreMember, signa
   const open = (endpoints: readonly string[]): EtcdClient =>
     new EtcdClient({ endpoints, tls: () => storeClientTls(files), timeoutMs: VOTE_TIMEOUT_MS });
   const local = open([LOCAL_STORE]);
-  const others = member.otherClientUrls.length === 0 ? undefined : open(member.otherClientUrls);
+  let last: { urls: string; client: EtcdClient | undefined } = { urls: '', client: undefined };
+  // Boards that were heard of come first: the others may have new addresses too.
+  const others = (): EtcdClient | undefined => {
+    const heard = Array.from(readHeardBoards(files.heardBoards).values(), (address) => memberUrls(address).clientUrl);
+    const urls = member.otherClientUrls.length === 0 ? [] : [...new Set([...heard, ...member.otherClientUrls])];
+    if (urls.join() !== last.urls) {
+      last.client?.close();
+      last = { urls: urls.join(), client: open(urls) };
+    }
+    return last.client;
+  };
   try {
     await promoteWhenReady({ local, others }, { name: config.name, peerUrl: member.peerUrl }, log, signal);
   } finally {
     local.close();
-    others?.close();
+    last.client?.close();
   }
 }
 
@@ -149,6 +161,7 @@ async function apiServer(
       tlsCertFile: serving.cert,
       tlsPrivateKeyFile: serving.key,
       clientCaFile: pki('ca.crt'),
+      renewsExpiredBoards: true,
       serviceAccountIssuer: `https://kubernetes.default.svc.${config.clusterDomain}`,
       serviceAccountSigningKeyFile: pki('sa.key'),
       serviceAccountKeyFiles: [],
@@ -228,7 +241,7 @@ async function controllers(
     const links = createNetLinks();
     const whoHas = async (address: string, stop: AbortSignal): Promise<string | undefined> =>
       links.whoHas(address, board.interfaceName, stop);
-    const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr };
+    const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr, networks: board.networks };
     const own = { ...names, ...cluster, client, metrics, clock: systemClock, log };
     const told = { client, metrics, securePort: CONTROLLERS_PORT };
     const parts = [
@@ -271,7 +284,9 @@ async function networkSettings(board: Board, signal: AbortSignal): Promise<void>
   const client = localClient(board, 'admin', userAgent('settings'));
   const log = board.log.part('settings');
   try {
-    await runSettingsPublisher({ client, files: board.files, clock: systemClock, log }, signal);
+    const publisher = async (stop: AbortSignal): Promise<void> =>
+      runSettingsPublisher({ client, files: board.files, clock: systemClock, log }, stop);
+    await runTogether([{ run: publisher }, { run: async (stop) => followFormerNetworks(client, board, stop) }], signal);
   } finally {
     client.close();
   }
@@ -314,6 +329,7 @@ function floatingAddress(board: Board, address: string, identity: string): Runna
       try {
         const isAlone = async (): Promise<boolean> =>
           (await readStoreMember(board.files.storeMember, board.address))?.otherClientUrls.length === 0;
+        if (board.networks.former.length > 0) await untilAddressIsFree(board, { address, links: createNetLinks() }, signal);
         await runFloatingAddress({ client, address, device: board.interfaceName, identity, isAlone, log }, signal);
       } finally {
         client.close();

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { STORE_ACCESS } from '../bootstrap/board-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
+import { readHeardBoards } from '../bootstrap/heard-boards.ts';
 import { readStoreMember } from '../bootstrap/join-store.ts';
 import { runTogether } from '../process/run-together.ts';
 import { runStore, type StoreOptions } from '../store/run-store.ts';
@@ -31,6 +32,7 @@ export async function runStorePart(board: Board, signal: AbortSignal): Promise<v
     clientTls: { caFile, certFile: server.cert, keyFile: server.key },
     peerTls: { caFile, certFile: peer.cert, keyFile: peer.key },
     ...STORE_ACCESS,
+    addressOfPeer: (name) => readHeardBoards(files.heardBoards).get(name),
     defersRenewals: true,
     compresses: true,
     softQuotaBytes: storeQuotaBytes(await boardMemoryBytes()),

@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isIpv4 } from '../api/ipv4.ts';
+import { writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { runBrowser } from '../host/mdns.ts';
 import { proveServer, readKnownServers, writeKnownServers } from './discovery.ts';
@@ -11,6 +13,8 @@ interface Server {
 interface ApiServersOptions {
   /** Where the list is kept over a restart. */
   readonly path: string;
+  /** Where control boards' names and addresses are written as they are announced. */
+  readonly heardPath?: string;
   /** Authority of the cluster: others' announcements are passed over. */
   readonly caHash: string;
   readonly ownAddress: string;
@@ -39,6 +43,8 @@ export class ApiServers {
   readonly #options: ApiServersOptions;
   #known: readonly Server[] = [];
   readonly #heard = new Map<string, Server>();
+  readonly #addresses = new Map<string, string>();
+  #writing = Promise.resolve();
   /** Called when something new was heard of. */
   #onNew: () => void = () => undefined;
 
@@ -63,7 +69,9 @@ export class ApiServers {
     const { caHash, ownAddress, log } = this.#options;
     const browsing = runBrowser(
       ({ address, port, txt }) => {
-        if (txt['ca'] === caHash && address !== ownAddress) this.hear({ address, port });
+        if (txt['ca'] !== caHash || address === ownAddress) return;
+        this.hear({ address, port });
+        this.#noteAddress(txt['board'], address);
       },
       {
         address: ownAddress,
@@ -116,6 +124,17 @@ export class ApiServers {
     await writeKnownServers(path, this.#known).catch((error: unknown) =>
       log.warn('could not note an API server', { error }),
     );
+  }
+
+  #noteAddress(board: string | undefined, address: string): void {
+    const { heardPath, log } = this.#options;
+    if (heardPath === undefined || board === undefined || !isIpv4(address)) return;
+    this.#addresses.set(board, address);
+    const [oldest = ''] = this.#addresses.keys();
+    if (this.#addresses.size > HEARD_MAX) this.#addresses.delete(oldest);
+    this.#writing = this.#writing
+      .then(async () => writeFileAtomic(heardPath, JSON.stringify([...this.#addresses])))
+      .catch((error: unknown) => log.warn('could not note a control board', { error }));
   }
 
   #isKnown({ address, port }: Server): boolean {

@@ -24,9 +24,11 @@ export interface LocalCertificate {
   readonly isChain?: boolean;
 }
 
-const LIFETIME_MS = 365 * 86_400_000;
+/** A year, as all leaves have. */
+export const LIFETIME_MS = 365 * 86_400_000;
 
-const EXPIRED = 'it has expired';
+/** Why a certificate is renewed that nobody takes any more. */
+export const EXPIRED = 'it has expired';
 /** Why a certificate is renewed that serves for months yet. */
 export const IN_LAST_THIRD = 'it is in its last third';
 
@@ -118,7 +120,8 @@ export function whyRenew(
   return undefined;
 }
 
-function isSameSubject(one: Subject, other: Subject): boolean {
+/** The order of organizations does not count. */
+export function isSameSubject(one: Subject, other: Subject): boolean {
   const organizations = ({ organizations: names = [] }: Subject): string => [...names].sort().join('\n');
   return one.commonName === other.commonName && organizations(one) === organizations(other);
 }

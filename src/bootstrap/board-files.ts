@@ -17,6 +17,10 @@ export interface BoardFiles {
   readonly tokensPublished: string;
   /** Addresses of API servers that worked last. */
   readonly apiServers: string;
+  /** The networks that this board has been in. */
+  readonly networks: string;
+  /** In memory: see heard-boards.ts. */
+  readonly heardBoards: string;
   readonly kubelet: string;
 }
 
@@ -34,6 +38,8 @@ export function boardFiles(root = '/'): BoardFiles {
     tokens: join(data, 'tokens.json'),
     tokensPublished: join(data, 'tokens.json.published'),
     apiServers: join(data, 'api-servers.json'),
+    networks: join(data, 'networks'),
+    heardBoards: join(root, 'run/bramble/heard-boards.json'),
     kubelet: join(root, 'var/lib/kubelet'),
   };
 }

@@ -36,10 +36,11 @@ const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
  * that is called `c1.local` would have to take another name.
  */
 export function announcementOf(
-  { name, clusterName }: Pick<BoardConfig, 'name' | 'clusterName'>,
+  { name, clusterName, apiAddress }: Pick<BoardConfig, 'name' | 'clusterName' | 'apiAddress'>,
   { address, port, caHash }: { readonly address: string; readonly port: number; readonly caHash: string },
 ): Announcement {
-  const txt = { ca: caHash, cluster: clusterName, role: 'control' };
+  // The address is in the text too: a browser that knows the board notices no other change.
+  const txt = { ca: caHash, cluster: clusterName, role: 'control', board: name, at: address, api: apiAddress ?? address };
   const unique = `${name}-${caHash.replace('sha256:', '').slice(0, 8)}`;
   return { name: unique, host: `${unique}.local`, port, address, txt };
 }

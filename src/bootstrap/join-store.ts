@@ -103,12 +103,12 @@ const PROMOTE_AGAIN_MS = 300;
  * is now.
  */
 export async function promoteWhenReady(
-  clients: { readonly local: EtcdClient; readonly others: EtcdClient | undefined },
+  clients: { readonly local: EtcdClient; readonly others: () => EtcdClient | undefined },
   self: Omit<Self, 'clientUrl'>,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
-  const { local, others } = clients;
+  const { local } = clients;
   let said = '';
   for (;;) {
     let why: string | undefined = 'it learns still';
@@ -118,6 +118,7 @@ export async function promoteWhenReady(
       signal.throwIfAborted();
       why = errorText(error);
     }
+    const others = clients.others();
     if (others !== undefined) why = await promote(others, self, signal);
     if (why === undefined) log.info('the store member votes now');
     else if (why !== said) log.info('the store member does not vote yet', { why });
@@ -133,7 +134,10 @@ async function ownMember(etcd: EtcdClient, self: Omit<Self, 'clientUrl'>, signal
   // It has no name before it has run once.
   const own = members.find((one) => one.name === name) ?? members.find((one) => one.peerUrls.includes(peerUrl));
   if (own === undefined) throw new Error('this board is no member of the store any more');
-  if (!own.peerUrls.includes(peerUrl)) await etcd.memberUpdate(own.id, [peerUrl], { signal });
+  // After two boards have swapped addresses each waits for the other's URL. A path makes it differ, and changes nothing else.
+  const isTaken = members.some((one) => one !== own && one.peerUrls.includes(peerUrl));
+  const url = isTaken ? `${peerUrl}/${name}` : peerUrl;
+  if (!own.peerUrls.includes(url)) await etcd.memberUpdate(own.id, [url], { signal });
   return own;
 }
 

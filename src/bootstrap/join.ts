@@ -8,11 +8,12 @@ import type { ApiClient } from '../client/api-client.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { findOwnAddress, isOwnAddress, type OwnAddress } from '../host/own-address.ts';
-import { createKey, publicKeyHash, readCertificate } from '../pki/pki.ts';
+import { createKey, publicKeyHash, readCertificate, type Subject } from '../pki/pki.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
 import { isFounding, readControlKeys, writeControlKeys } from './authorities.ts';
 import {
   dueCertificates,
+  EXPIRED,
   IN_LAST_THIRD,
   localCertificates,
   renewLocalCertificates,
@@ -28,6 +29,7 @@ import {
   readKnownServers,
   writeKnownServers,
 } from './discovery.ts';
+import { inPresentNetwork, noteNetworks } from './home-networks.ts';
 import { founderMember, joinStore, memberUrls, readStoreMember, writeStoreMember } from './join-store.ts';
 import { CONTROL_KEYS, controlKeysOf } from './publish.ts';
 import { requestCertificate } from './request-certificate.ts';
@@ -60,7 +62,8 @@ export async function runJoin(options: JoinOptions, signal: AbortSignal): Promis
       if (config.nodeAddress !== undefined && !isOwnAddress(config.nodeAddress))
         throw new Error(`addresses.node is ${config.nodeAddress}, which no interface of this board has`);
       const self = config.nodeAddress === undefined ? own : { ...own, address: config.nodeAddress };
-      await (config.role === 'control' ? joinControl(options, self, signal) : joinWorker(options, self, signal));
+      const here = { ...options, config: inPresentNetwork(config, await noteNetworks(options.files.networks, own)) };
+      await (config.role === 'control' ? joinControl(here, self, signal) : joinWorker(here, self, signal));
       return;
     } catch (error) {
       signal.throwIfAborted();
@@ -145,22 +148,30 @@ export function storeClientTls(files: BoardFiles): { ca: Buffer; cert: Buffer; k
 }
 
 async function joinWorker(options: JoinOptions, own: OwnAddress, signal: AbortSignal): Promise<void> {
-  const { config, files, log } = options;
+  const { config, files } = options;
   const pair = keyPair(files, 'kubelet-client');
-  const caFile = join(files.pki, 'ca.crt');
-  const subject = { commonName: `system:node:${config.name}`, organizations: ['system:nodes'] };
-  const caPem = await readFileIfThere(caFile);
+  const caPem = await readFileIfThere(join(files.pki, 'ca.crt'));
+  let isExpired = false;
   // With the token of another cluster it goes there: what it had is that of control boards that are no more.
   if (caPem !== undefined && isOf(config, caPem)) {
     checkClockAfter(caPem);
     const found = { certPem: await readFileIfThere(pair.cert), keyPem: await readFileIfThere(pair.key), caPem };
-    const why = whyRenew({ subject, altNames: [] }, found, Date.now());
-    // In its last third the agent renews it with its own identity; only a dead one needs the token again.
-    if (why === undefined || why === IN_LAST_THIRD) return;
+    const why = whyRenew({ subject: nodeSubject(config), altNames: [] }, found, Date.now());
+    // The agent renews it, and a dead one too while its Node exists.
+    if (why === undefined || why === IN_LAST_THIRD || (why === EXPIRED && config.token === undefined)) return;
+    isExpired = why === EXPIRED;
   }
+  await joinByToken(options, own, signal).catch((error: unknown) => {
+    if (!isExpired || !isReason(error, 'Unauthorized')) throw error;
+  });
+}
+
+async function joinByToken(options: JoinOptions, own: OwnAddress, signal: AbortSignal): Promise<void> {
+  const { config, files, log } = options;
+  const pair = keyPair(files, 'kubelet-client');
   const token = tokenOf(config);
   const server = await discover(options, own, signal);
-  await writeFileAtomic(caFile, server.caPem, 0o644);
+  await writeFileAtomic(join(files.pki, 'ca.crt'), server.caPem, 0o644);
   const keyPem = await createKey();
   const client = options.openClient(server, bearerOf(token));
   try {
@@ -168,7 +179,7 @@ async function joinWorker(options: JoinOptions, own: OwnAddress, signal: AbortSi
       client,
       {
         keyPem,
-        subject,
+        subject: nodeSubject(config),
         signerName: 'kubernetes.io/kube-apiserver-client-kubelet',
         usages: ['digital signature', 'client auth'],
         namePrefix: 'node-csr-',
@@ -195,6 +206,10 @@ async function discover(options: JoinOptions, own: OwnAddress, signal: AbortSign
   const rest = known.filter((one) => one.address !== found.address);
   await writeKnownServers(files.apiServers, [{ address: found.address, port: found.port }, ...rest]);
   return found;
+}
+
+function nodeSubject({ name }: BoardConfig): Subject {
+  return { commonName: `system:node:${name}`, organizations: ['system:nodes'] };
 }
 
 function tokenOf({ token }: BoardConfig): JoinToken {

@@ -3,6 +3,7 @@ import { rfc3339 } from '../api/time.ts';
 import { initCluster, isFounding, readControlKeys } from '../bootstrap/authorities.ts';
 import { loadBoardConfig } from '../bootstrap/board-config.ts';
 import { type BoardFiles, boardFiles } from '../bootstrap/board-files.ts';
+import { inPresentNetwork, noteNetworks } from '../bootstrap/home-networks.ts';
 import { CONTROL_GROUP, ensureTokens, tokenSecret, WORKER_GROUP } from '../bootstrap/publish.ts';
 import { createToken, formatToken } from '../bootstrap/token.ts';
 import type { HttpApiClient } from '../client/http-api-client.ts';
@@ -53,8 +54,10 @@ async function initBoard(files: BoardFiles): Promise<void> {
 
 /** Where others than this board reach the API. */
 export async function apiUrl(files: BoardFiles): Promise<string> {
-  const { apiAddress, nodeAddress, interfaceName } = await loadBoardConfig(files.config);
-  const address = apiAddress ?? nodeAddress ?? (await findOwnAddress(interfaceName))?.address;
+  const config = await loadBoardConfig(files.config);
+  const own = await findOwnAddress(config.interfaceName);
+  const { apiAddress } = own === undefined ? config : inPresentNetwork(config, await noteNetworks(files.networks, own));
+  const address = apiAddress ?? config.nodeAddress ?? own?.address;
   return address === undefined ? LOCAL_API : `https://${address}:${API_PORT}`;
 }
 

@@ -18,6 +18,7 @@ import { registerPageCommands } from './page-commands.ts';
 import { registerRackCommands } from './rack-commands.ts';
 import { registerInventoryCommand } from './inventory-command.ts';
 import { registerNotifyCommand } from './notify-command.ts';
+import { registerReconnectCommand } from './reconnect-command.ts';
 import { registerRemoveCommands } from './remove-commands.ts';
 import { registerCompletionCommand } from './completion-command.ts';
 import { registerLogsCommands } from './logs-commands.ts';
@@ -45,6 +46,7 @@ export function commandLine(): Command {
   registerConsoleCommand(boardGroup(program));
   registerApplyCommand(program);
   registerUpgradeCommand(program);
+  registerReconnectCommand(program);
   registerPowerCommands(program);
   registerLogsCommands(program);
   registerDoctorCommand(program);

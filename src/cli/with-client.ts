@@ -10,6 +10,7 @@ import { createHttpApiClient, type HttpApiClient } from '../client/http-api-clie
 import { loadKubeconfig } from '../client/kubeconfig.ts';
 import type { TransportOptions } from '../client/transport.ts';
 import { silentLog } from '../process/log.ts';
+import { keepKubeconfig } from './keep-kubeconfig.ts';
 
 /** The flags that `withClusterFlags` adds. */
 export interface ClusterFlags {
@@ -38,7 +39,9 @@ export async function withCluster<T>(
   command: string,
   run: (client: HttpApiClient, config: ClientConfig) => Promise<T>,
 ): Promise<T> {
-  const config = await findCluster(flags);
+  const found = await findCluster(flags);
+  // A control board keeps its own keys alive.
+  const config = found.files.includes(keyPair(boardFiles(), 'admin').cert) ? found : await keepKubeconfig(found);
   return withConfig(config, command, async (client) => run(client, config));
 }
 

@@ -60,6 +60,7 @@ export interface ControllerSettings {
   readonly apiNames?: ReadonlySet<string>;
   /** Looks up who on the home's network has an address; without it, Services get addresses unchecked. */
   readonly whoHas?: AddressSurroundings['whoHas'];
+  readonly networks?: AddressSurroundings['networks'];
   /** The pods' network, from which each Node gets its part. */
   readonly clusterCidr: string;
   /** How boards that do not renew their Lease are asked after; a knock at their kubelet's port unless set. */
@@ -129,7 +130,7 @@ export function allControllers(settings: ControllerSettings): readonly Entry[] {
     [
       'service-lb-controller',
       'service-controller',
-      createLoadBalancerController({ whoHas, apiNames: apiNames ?? new Set() }),
+      createLoadBalancerController({ whoHas, apiNames: apiNames ?? new Set(), networks: settings.networks }),
     ],
     ['service-cidr-controller', 'service-cidrs-controller', createServiceRangeController],
     ['token-cleaner-controller', 'token-cleaner', createBootstrapTokenCleaner],

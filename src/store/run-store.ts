@@ -19,6 +19,7 @@ import type { Identity } from './open-member.ts';
 import { messageProtocol } from './peer/message-stream.ts';
 import { PeerLink } from './peer/peer-link.ts';
 import { peerService, receiveMessages } from './peer/peer-service.ts';
+import { roamingTo } from './peer/roaming.ts';
 import { etcdMethods, GRPC_OVERHEAD_BYTES, REQUEST_BYTES_MAX } from './server/etcd-methods.ts';
 import { GATEWAY_PREFIX, jsonGateway } from './gateway/json-gateway.ts';
 import { httpEndpoints } from './server/http-endpoints.ts';
@@ -41,6 +42,8 @@ export interface StoreOptions extends FirstStartOptions {
   /** Which subjects may connect to the client and to the peer port; absent: every certificate of the authority. */
   readonly allowClient?: (commonName: string) => boolean;
   readonly allowPeer?: (commonName: string) => boolean;
+  /** Where a member of this name was heard of, for members whose certificates carry their names; see peer/roaming.ts. */
+  readonly addressOfPeer?: (name: string) => string | undefined;
   /** When absent 2 GiB, as etcd's --quota-backend-bytes, or as much as the heap can bear, whichever is less. */
   readonly quotaBytes?: number;
   /** Beyond it new keys and longer values are refused, without an alarm: all else goes on. Absent: no such limit. */
@@ -74,7 +77,7 @@ const LEADERLESS_MS = 3000;
  *   removed from its cluster. The process is to end then: what is in memory is not to be trusted.
  */
 export async function runStore(options: StoreOptions, signal: AbortSignal): Promise<void> {
-  const { log } = options;
+  const { log, addressOfPeer } = options;
   const clientFiles = options.clientTls && new TlsFiles(options.clientTls, log);
   const peerFiles = options.peerTls && new TlsFiles(options.peerTls, log);
   const peerTls = peerFiles === undefined ? undefined : () => peerFiles.client();
@@ -87,7 +90,10 @@ export async function runStore(options: StoreOptions, signal: AbortSignal): Prom
     {
       name: options.name,
       clientUrls: options.advertiseClientUrls,
-      openLink: (target) => new PeerLink({ ...target, ...(peerTls === undefined ? {} : { tls: peerTls }) }),
+      openLink: (target) => {
+        const roaming = addressOfPeer && roamingTo(target.url, target.names, addressOfPeer);
+        return new PeerLink({ ...target, roaming, ...(peerTls === undefined ? {} : { tls: peerTls }) });
+      },
       environment: systemEnvironment,
       sizes: BOARD_SIZES,
       quotaBytes,

@@ -40,7 +40,8 @@ for (const names of [['a'], ['a', 'b', 'c']])
     await cluster.start(moved);
 
     const local = cluster.client([moved], 2_000);
-    const clients = { local, others: others.length === 0 ? undefined : cluster.client(others) };
+    const rest = others.length === 0 ? undefined : cluster.client(others);
+    const clients = { local, others: () => rest };
     const self = { name: moved.name, peerUrl: moved.peerUrl };
     await promoteWhenReady(clients, self, silentLog, AbortSignal.timeout(30_000));
     const own = (await local.memberList()).find(({ name }) => name === moved.name);

@@ -2,6 +2,7 @@ import type { RegistryAccess } from '../registry/registry-access.ts';
 import type { Authenticator } from './authenticator.ts';
 import { bearerAuthenticator, type TokenAuthenticator, unionTokenAuthenticator } from './bearer-authenticator.ts';
 import { bootstrapTokenAuthenticator } from './bootstrap-token-authenticator.ts';
+import { expiredBoardAuthenticator } from './expired-boards.ts';
 import { mappedTokens } from './identity-map.ts';
 import type { OutsideUsers } from './outside-tokens.ts';
 import { withoutRemovedBoards } from './removed-boards.ts';
@@ -19,6 +20,8 @@ interface AuthenticatorOptions {
   readonly audiences: readonly string[];
   /** The front proxy's authority, where there is one. */
   readonly requestHeader?: { readonly caPem: string; readonly allowedNames: readonly string[] };
+  /** The authority of boards whose expired certificates may ask for new ones; absent: none may. */
+  readonly expiredBoardsCaPem?: string | undefined;
   /** Those whose tokens others than the cluster have made. */
   readonly outside?: OutsideUsers;
   /** Asked last. */
@@ -41,8 +44,10 @@ export function createAuthenticator(options: AuthenticatorOptions): {
     ].map((one) => mappedTokens(one, registry)),
   ]);
   const proxies = requestHeader === undefined ? [] : [requestHeaderAuthenticator({ ...requestHeader, nowMs })];
+  const { expiredBoardsCaPem: caPem } = options;
+  const expired = caPem === undefined ? [] : [expiredBoardAuthenticator(caPem, registry, nowMs)];
   const authenticator = unionAuthenticator(
-    [...proxies, withoutRemovedBoards(x509Authenticator(), registry), bearerAuthenticator(tokens, audiences)],
+    [...proxies, withoutRemovedBoards(x509Authenticator(), registry), bearerAuthenticator(tokens, audiences), ...expired],
     outside?.isOpen,
   );
   return { authenticator, tokens };

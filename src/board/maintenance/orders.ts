@@ -14,6 +14,7 @@ import { UNPACK_MS } from '../../shelf/lifecycle/release.ts';
 import { readBoardState } from './board-state.ts';
 import { installRelease } from './install-release.ts';
 import { readUsage } from './read-usage.ts';
+import { renewCaller } from './renew-caller.ts';
 import type { MaintenanceOptions } from './run-maintenance.ts';
 import { beginTrial, confirmTrial, undoTrial } from './trial.ts';
 
@@ -52,6 +53,10 @@ const ORDERS: Readonly<Record<string, Order>> = {
   'POST /confirm': { right: 'upgrade', run: async (options, request) => confirmTrial(options, await bodyOf(request)) },
   'POST /undo': { right: 'upgrade', run: async (options, request) => undoTrial(options, await bodyOf(request)) },
   'POST /power': { right: 'upgrade', run: async (_, request) => power(await bodyOf(request)) },
+  'POST /certificate': {
+    right: 'upgrade',
+    run: async ({ board }, request) => renewCaller(board.files, request, (await bodyOf(request))['requestPem']),
+  },
   'POST /fix': { right: 'upgrade', run: async () => doctor(['--fix']) },
   'GET /doctor': { right: 'log', run: async () => doctor([]) },
   'GET /usage': { right: 'log', run: async ({ board }) => JSON.stringify(await readUsage(board.files.data)) },

@@ -1,3 +1,4 @@
+import { EXPIRED_BOARD } from '../../api/expired-boards.ts';
 import type { CertificateSigningRequestSpec, Node } from '../../api/objects.ts';
 import type { ExtendedUsage, SigningRequest } from '../../pki/pki.ts';
 
@@ -76,6 +77,8 @@ export function approvalPermission(
   request: SigningRequest,
 ): { subresource: string; message: string } | undefined {
   if (spec.signerName !== KUBELET_CLIENT) return undefined;
+  const ownUser = request.subject.commonName.replace(NODE_PREFIX, EXPIRED_BOARD);
+  if (spec.username?.startsWith(EXPIRED_BOARD) === true && spec.username !== ownUser) return undefined;
   return spec.username === request.subject.commonName
     ? {
         subresource: 'selfnodeclient',

@@ -1,4 +1,5 @@
 import { ADDRESS_ASSIGNED, addressAssigned, assignedAddresses, NETWORK_SETTINGS } from '../../api/load-balancer.ts';
+import { type HomeNetworks, withMovedAddresses } from '../../api/moved-address.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { Service } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
@@ -28,6 +29,8 @@ export interface AddressSurroundings {
   whoHas(address: string, signal: AbortSignal): Promise<string | undefined>;
   /** Addresses at which the Kubernetes API is reached. */
   readonly apiNames: ReadonlySet<string>;
+  /** Pools and addresses of a former network keep their host numbers in the present one. */
+  readonly networks?: HomeNetworks | undefined;
 }
 
 /** Setting with the addresses that Services may have; with `.NAME` at its end, those of a pool of that name. */
@@ -55,7 +58,7 @@ export function createLoadBalancerController(surroundings: AddressSurroundings):
       context,
       surroundings,
       recorder,
-      (key) => settings.lister.get(namespace, name)?.data?.[key],
+      (key) => withMovedAddresses(settings.lister.get(namespace, name)?.data ?? {}, surroundings.networks)[key],
     );
     const controller = queuedController({
       name: 'load-balancer',
@@ -157,7 +160,9 @@ class ServiceAddresses {
       for (const { address } of status?.addresses ?? [])
         reserved.set(address, `the address of board ${metadata?.name ?? ''}`);
     const pool = this.#pool(wishOf(service).pool);
-    const plan = planAddress(service, { pool, services: informers.of(services).lister.list(), reserved });
+    const moved = (one: Service): Service =>
+      one.spec?.type === 'LoadBalancer' ? withMovedAddresses(one, this.#surroundings.networks) : one;
+    const plan = planAddress(moved(service), { pool, services: informers.of(services).lister.list().map(moved), reserved });
     if ('addresses' in plan || plan.reason !== 'NoAddressPool') return plan;
     const { namespace, name } = NETWORK_SETTINGS;
     const how = `set loadBalancer in bramble.yaml and run bramble apply, or ${POOL_SETTING} in the ConfigMap ${namespace}/${name}`;

@@ -66,5 +66,7 @@ export interface BoardLink {
   logs(part: string | undefined, lines: number): Promise<string>;
   /** The output of `bramble doctor --json` on the board. */
   doctor(isToFix: boolean): Promise<string>;
+  /** Has a control board sign a request for the caller's own user. @returns the certificate */
+  renew(requestPem: string): Promise<string>;
   power(action: 'reboot' | 'poweroff'): Promise<void>;
 }

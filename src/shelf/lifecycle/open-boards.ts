@@ -75,6 +75,7 @@ export function linkTo(board: BoardAddress, identity: ClientIdentity): BoardLink
         path: `/logs?${new URLSearchParams({ part: part ?? '', lines: String(lines) }).toString()}`,
       }),
     doctor: async (isToFix) => ask(isToFix ? { method: 'POST', path: '/fix' } : { method: 'GET', path: '/doctor' }),
+    renew: async (requestPem) => ask({ method: 'POST', path: '/certificate', json: { requestPem } }),
     power: async (action) => order('/power', { action }),
   };
 }

@@ -1,6 +1,6 @@
 import { connect as connectPlain, isIP } from 'node:net';
 import type { Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { ClientTls } from '../../wire/grpc/grpc-connection.ts';
 import { encodeFrame, FrameReader } from '../../wire/grpc/grpc-frame.ts';
 import type { OtherProtocol } from '../../wire/grpc/grpc-server.ts';
@@ -33,6 +33,8 @@ export interface MessageStreamOptions {
   readonly tls?: () => ClientTls;
   /** For TCP, TLS and the first answer together. */
   readonly connectTimeoutMs: number;
+  /** Whether a certificate with this common name is that of the member meant; any of the authority when absent. */
+  readonly accepts?: (commonName: string) => boolean;
   /** It stands. */
   readonly onOpen: () => void;
   /** Called once: it could not be opened, or was lost. */
@@ -56,7 +58,11 @@ export class MessageStream {
     };
     socket.setNoDelay(true);
     socket.on('error', () => undefined); // 'close' follows
-    socket.once(readyEvent, () => socket.write(options.tls === undefined ? Buffer.concat([PREFACE, PING]) : PING));
+    socket.once(readyEvent, () => {
+      if (!(socket instanceof TLSSocket)) socket.write(Buffer.concat([PREFACE, PING]));
+      else if (options.accepts?.(String(socket.getPeerCertificate().subject.CN)) === false) socket.destroy();
+      else socket.write(PING);
+    });
     const answers = new FrameReader(0);
     const onAnswer = (): void => {
       clearTimeout(overdue);

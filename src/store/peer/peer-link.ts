@@ -7,12 +7,14 @@ import { cutByBytes } from '../cut-by-bytes.ts';
 import { MessageStream } from './message-stream.ts';
 import { PEER, toWire } from './peer-api.ts';
 import type { ClusterInfo, LeaderRequest, LeaderResponse } from './peer-api.ts';
+import type { Roaming } from './roaming.ts';
 
 /** What a link needs to know. */
 export interface PeerLinkOptions {
   readonly url: string;
   readonly clusterId: number;
   readonly tls?: () => ClientTls;
+  readonly roaming?: Roaming | undefined;
   /** What was sent last probably did not arrive. */
   readonly onUnreachable: () => void;
   /** A connection that stood was lost: the other process is gone, or the way to it. */
@@ -48,7 +50,9 @@ export class PeerLink implements Link {
   readonly url: string;
   readonly #options: PeerLinkOptions;
   /** Calls for snapshots and questions: they take long, and must not hold up a heartbeat. */
-  readonly #channel: GrpcChannel;
+  #channel: GrpcChannel;
+  /** Where the next connection is tried: `url`, unless the member may have moved. */
+  #nextUrl: string;
   #stream: MessageStream | undefined;
   #isClosed = false;
   #retryAtMs = 0;
@@ -56,13 +60,8 @@ export class PeerLink implements Link {
   constructor(options: PeerLinkOptions) {
     this.url = options.url;
     this.#options = options;
-    this.#channel = new GrpcChannel({
-      url: options.url,
-      ...(options.tls === undefined ? {} : { tls: options.tls }),
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      keepaliveMs: 5000,
-      keepaliveTimeoutMs: 2000,
-    });
+    this.#nextUrl = options.url;
+    this.#channel = this.#openChannel(options.url);
   }
 
   send(messages: readonly Message[]): void {
@@ -78,14 +77,19 @@ export class PeerLink implements Link {
 
   keepOpen(): void {
     if (this.#stream !== undefined || this.#isClosed || performance.now() < this.#retryAtMs) return;
-    const { url, tls, onUnreachable, onLost } = this.#options;
+    const { tls, roaming, onUnreachable, onLost } = this.#options;
+    const url = this.#nextUrl;
     let hasStood = false;
     this.#stream = new MessageStream({
       url,
       ...(tls === undefined ? {} : { tls }),
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      ...(roaming === undefined ? {} : { accepts: (commonName) => roaming.accepts(url, commonName) }),
       onOpen: () => {
         hasStood = true;
+        if (this.#channel.url === url) return;
+        this.#channel.close();
+        this.#channel = this.#openChannel(url);
       },
       onEnd: () => {
         this.#stream = undefined;
@@ -93,6 +97,7 @@ export class PeerLink implements Link {
         if (this.#isClosed) return;
         onUnreachable();
         if (hasStood) onLost();
+        else this.#nextUrl = (url === this.url ? roaming?.elsewhere() : undefined) ?? this.url;
       },
     });
   }
@@ -130,5 +135,16 @@ export class PeerLink implements Link {
     this.#isClosed = true;
     this.#channel.close();
     this.#stream?.close();
+  }
+
+  #openChannel(url: string): GrpcChannel {
+    const { tls } = this.#options;
+    return new GrpcChannel({
+      url,
+      ...(tls === undefined ? {} : { tls }),
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      keepaliveMs: 5000,
+      keepaliveTimeoutMs: 2000,
+    });
   }
 }

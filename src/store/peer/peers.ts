@@ -5,7 +5,10 @@ import type { MemberInfo } from '../member-info.ts';
 import type { Link, PeerLinkOptions } from './peer-link.ts';
 
 /** Where a link goes, and who is told of it. */
-export type LinkTarget = Omit<PeerLinkOptions, 'tls'>;
+export interface LinkTarget extends Omit<PeerLinkOptions, 'tls' | 'roaming'> {
+  /** The present names of that member and of all. */
+  readonly names: () => { readonly own: string; readonly all: readonly string[] };
+}
 
 /** What the links to all members need. */
 export interface PeersOptions {
@@ -25,6 +28,7 @@ const ASK_TIMEOUT_MS = 3000;
 export class Peers {
   readonly #options: PeersOptions;
   readonly #links = new Map<number, Link>();
+  #members: ReadonlyMap<number, MemberInfo> = new Map();
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -32,6 +36,7 @@ export class Peers {
 
   /** Opens and closes links so that there is one per member, at its first peer URL. */
   update(members: ReadonlyMap<number, MemberInfo>): void {
+    this.#members = members;
     for (const [id, link] of this.#links)
       if (members.get(id)?.peerUrls[0] !== link.url) {
         link.close();
@@ -43,7 +48,11 @@ export class Peers {
       const { clusterId, openLink } = this.#options;
       const onUnreachable = (): void => this.#options.onUnreachable(id);
       const onLost = (): void => this.#options.onLost(id);
-      this.#links.set(id, openLink({ url, clusterId, onUnreachable, onLost }));
+      const names: LinkTarget['names'] = () => ({
+        own: this.#members.get(id)?.name ?? '',
+        all: Array.from(this.#members.values(), ({ name }) => name),
+      });
+      this.#links.set(id, openLink({ url, clusterId, onUnreachable, onLost, names }));
     }
   }
 

@@ -134,6 +134,7 @@ class ModelBoard implements BoardLink {
   }
 
   logs = async (): Promise<string> => 'joining with bramble1.abc.def.ghi at https://ann:hunter22@nas.home\n';
+  renew = async (): Promise<string> => Promise.reject(new Error('a model signs nothing'));
   doctor = async (): Promise<string> => '[]';
 
   #goBack(why: string, atMs: number): void {
