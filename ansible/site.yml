@@ -13,6 +13,9 @@
     - role: board
     - role: containerd
     - role: bramble
+  post_tasks:
+    - name: Settings of the system are on record
+      ansible.builtin.import_tasks: record-system.yml
 
 # One board after the other, each once the last serves again: a new release stops no cluster, and one that does not work
 # stops at the first board. All others are in the group by now, so that this mostly has nothing to do.

@@ -28,7 +28,7 @@ trap 'rm -rf "$stage"' EXIT
 chmod 755 "$stage" # becomes /opt/bramble
 sh scripts/build.sh "$stage/dist" >&2
 cp -r package.json package-lock.json .npmrc LICENSE README.md hardware.md ansible systemd "$stage/" 2>/dev/null || true
-cp --parents src/board/maintenance/trial.sh "$stage/"
+cp --parents src/board/maintenance/*.sh "$stage/"
 # Scripts of packages are for the machine they run on, which is another than this. Not `npm ci`: see setup.sh.
 (cd "$stage" && npm install --no-save --omit=dev --os=linux --cpu="$arch" --ignore-scripts --no-audit --no-fund \
   --loglevel=error >&2)

@@ -6,6 +6,20 @@ export const CALLS_PATH = '/_calls/';
 /** The call that waits for another which is still at work; its body is `{ job }`. */
 export const WAIT_CALL = 'wait';
 
+/** Calls that take `create` on a subresource of `nodes` of their own, beside `nodes/proxy`. */
+const CALL_RIGHTS = {
+  'offer-recovery': 'recovery',
+  'recovery-part': 'recovery',
+  'recovery-saved': 'recovery',
+  'remove-member': 'members',
+  'stand-down': 'members',
+} as const;
+
+/** Those subresources, for a path through `nodes/proxy`. A board takes a call's name only as it stands, unescaped. */
+export function rightsOfCall(path: string): readonly string[] {
+  return Object.entries(CALL_RIGHTS).flatMap(([call, right]) => (path.includes(call) ? right : []));
+}
+
 /** The answer to a call. A call that takes long answers with `job` first, so that no connection stays silent for long. */
 export interface CallAnswer {
   readonly value?: unknown;

@@ -21,6 +21,8 @@ export function movedAddress(address: string, { present, former }: HomeNetworks)
 export function withMovedAddresses<T>(value: T, networks: HomeNetworks | undefined): T {
   if (networks === undefined || networks.former.length === 0) return value;
   const moved = (_key: string, one: unknown): unknown =>
-    typeof one === 'string' ? one.replaceAll(/\b\d{1,3}(?:\.\d{1,3}){3}\b/g, (found) => movedAddress(found, networks)) : one;
+    typeof one === 'string'
+      ? one.replaceAll(/\b\d{1,3}(?:\.\d{1,3}){3}\b/g, (found) => movedAddress(found, networks))
+      : one;
   return JSON.parse(JSON.stringify(value), moved) as T;
 }

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import type { Log } from '../process/log.ts';
 import { parseLabelSelector } from '../api/label-selector-parser.ts';
 import { parseFieldSelector, type Selector } from '../api/selector.ts';
+import { rightsOfCall } from '../api/board-calls.ts';
 import { badRequest, StatusError } from '../api/status.ts';
 import { parseDurationMs } from '../api/time.ts';
 import type { Auditor } from './audit/auditor.ts';
@@ -109,6 +110,9 @@ export class Pipeline {
     const timer = isLong ? undefined : setTimeout(() => exchange.abort(timeout()), limitMs);
     try {
       await this.#authorize(exchange, info);
+      if (info.subresource === 'proxy' && info.resource === 'nodes' && info.name.includes(':'))
+        for (const subresource of rightsOfCall(info.restPath))
+          await this.#authorize(exchange, { ...info, subresource });
       await this.#route(exchange, info, upgrade);
     } finally {
       clearTimeout(timer);

@@ -42,11 +42,19 @@ export function controlDuties(board: Board, runDir: string): Runnable & Pick<Cop
   };
   const notify = async (stop: AbortSignal): Promise<void> =>
     runNotifier({ client, board: name, recorder, clock: systemClock }, stop);
+  const weekly = async (stop: AbortSignal): Promise<void> => {
+    const time = board.config.systemUpdates;
+    await (time === undefined
+      ? untilAborted(stop)
+      : (await import('./weekly-duty.ts')).runWeeklyDuty(board, time, stop));
+  };
   return {
     calls: { ...gateway.calls, ...backupCalls(keeper, gateway), ...memberCalls(board) },
     relay: async (exchange, caller) => gateway.relay(exchange, caller),
     run: async (signal) =>
-      runTogether([recorder, nightly, { run: refill }, { run: notify }], signal).finally(() => client.close()),
+      runTogether([recorder, nightly, { run: refill }, { run: notify }, { run: weekly }], signal).finally(() =>
+        client.close(),
+      ),
   };
 }
 

@@ -58,10 +58,13 @@ export async function untilAddressIsFree(
 ): Promise<void> {
   for (let isSaid = false; !signal.aborted; isSaid = true) {
     const holder =
-      address === board.address ? 'this board' : await links.whoHas(address, board.interfaceName, signal).catch(() => undefined);
+      address === board.address
+        ? 'this board'
+        : await links.whoHas(address, board.interfaceName, signal).catch(() => undefined);
     if (holder === undefined) return;
     if (address !== board.address && (await probeTcp(address, API_PORT, KNOCK_MS)) === 'answers') return;
-    if (!isSaid) board.log.warn('the router gave the API address away: choose another `api` in bramble.yaml', { address, holder });
+    if (!isSaid)
+      board.log.warn('the router gave the API address away: choose another `api` in bramble.yaml', { address, holder });
     await pause(clock, ASK_AGAIN_MS, signal);
   }
 }

@@ -7,7 +7,13 @@ import { keyPair } from '../bootstrap/board-files.ts';
 import { labelControlBoard } from '../bootstrap/control-label.ts';
 import { announcementOf } from '../bootstrap/discovery.ts';
 import { readHeardBoards } from '../bootstrap/heard-boards.ts';
-import { memberUrls, promoteWhenReady, readStoreMember, type StoreMember, writeStoreMember } from '../bootstrap/join-store.ts';
+import {
+  memberUrls,
+  promoteWhenReady,
+  readStoreMember,
+  type StoreMember,
+  writeStoreMember,
+} from '../bootstrap/join-store.ts';
 import { storeClientTls } from '../bootstrap/join.ts';
 import { runSettingsPublisher } from '../bootstrap/publish-settings.ts';
 import { publishCluster } from '../bootstrap/publish.ts';
@@ -329,7 +335,8 @@ function floatingAddress(board: Board, address: string, identity: string): Runna
       try {
         const isAlone = async (): Promise<boolean> =>
           (await readStoreMember(board.files.storeMember, board.address))?.otherClientUrls.length === 0;
-        if (board.networks.former.length > 0) await untilAddressIsFree(board, { address, links: createNetLinks() }, signal);
+        if (board.networks.former.length > 0)
+          await untilAddressIsFree(board, { address, links: createNetLinks() }, signal);
         await runFloatingAddress({ client, address, device: board.interfaceName, identity, isAlone, log }, signal);
       } finally {
         client.close();

@@ -40,7 +40,14 @@ export function announcementOf(
   { address, port, caHash }: { readonly address: string; readonly port: number; readonly caHash: string },
 ): Announcement {
   // The address is in the text too: a browser that knows the board notices no other change.
-  const txt = { ca: caHash, cluster: clusterName, role: 'control', board: name, at: address, api: apiAddress ?? address };
+  const txt = {
+    ca: caHash,
+    cluster: clusterName,
+    role: 'control',
+    board: name,
+    at: address,
+    api: apiAddress ?? address,
+  };
   const unique = `${name}-${caHash.replace('sha256:', '').slice(0, 8)}`;
   return { name: unique, host: `${unique}.local`, port, address, txt };
 }

@@ -10,7 +10,11 @@ const FORMER_MAX = 16;
  * The board's networks, from a file with one a line, the present one first. Writes only when the board is in another network than
  * last time, or `more` names one that it does not know.
  */
-export async function noteNetworks(path: string, own: OwnAddress | string, more: readonly string[] = []): Promise<HomeNetworks> {
+export async function noteNetworks(
+  path: string,
+  own: OwnAddress | string,
+  more: readonly string[] = [],
+): Promise<HomeNetworks> {
   const present = typeof own === 'string' ? own : networkOf(own);
   const before = (await readFileIfThere(path)) ?? '';
   const former = [...new Set([...before.split('\n'), ...more])]

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { settingRows } from '../settings/settings-table.ts';
 import { loadShelfFile, type ShelfFile } from '../settings/shelf-file.ts';
 import { applySettings, planSettings, type SettingsPlan } from '../shelf/lifecycle/apply-settings.ts';
+import { CARRIED_SETTINGS } from '../shelf/lifecycle/board-link.ts';
 import { openBoards } from '../shelf/lifecycle/open-boards.ts';
 import { confirm } from './confirm.ts';
 import { print, printable } from './print.ts';
@@ -30,7 +31,7 @@ export function registerApplyCommand(program: Command): void {
     });
 }
 
-function planLines({ differences, unknown, steps }: SettingsPlan): readonly string[] {
+function planLines({ differences, unknown, steps, systems }: SettingsPlan): readonly string[] {
   const shown = (text: string): string => (text === '' ? '(not set)' : text);
   const lines = differences.map(
     ({ board = 'cluster', setting, from, to }) => `${board}: ${setting}: ${shown(from)} -> ${shown(to)}`,
@@ -39,6 +40,11 @@ function planLines({ differences, unknown, steps }: SettingsPlan): readonly stri
   return [
     ...(lines.length === 0 ? ['Nothing differs.'] : lines),
     ...(steps.length === 0 ? [] : [`Bramble restarts on ${names}, one after the other. Pods run on.`]),
+    ...(systems.length === 0
+      ? []
+      : [
+          'Boards change their system with Ansible, which they fetch from Debian. They do not take that back by themselves.',
+        ]),
     ...(differences.some(({ setting }) => setting === 'api')
       ? ['Kubeconfigs must name the new address afterwards.']
       : []),
@@ -46,10 +52,11 @@ function planLines({ differences, unknown, steps }: SettingsPlan): readonly stri
   ];
 }
 
-/** Settings of the operating system are the playbook's: nobody should believe them applied. */
+/** Some settings of the operating system are the playbook's alone: nobody should believe them applied. */
 function systemLines(shelf: ShelfFile): readonly string[] {
   const names = settingRows('system')
     .map(([name]) => name)
+    .filter((name) => !CARRIED_SETTINGS.some((carried) => carried === name))
     .filter((name) => name !== 'release' && [shelf, ...Object.values(shelf.boards)].some((one) => name in one));
   return names.length === 0 ? [] : [`Not compared: ${names.join(', ')}; cards and the playbook set these.`];
 }

@@ -38,7 +38,9 @@ export async function renewIfDue(config: ClientConfig): Promise<void> {
     const client = createHttpApiClient({ config, userAgent: userAgent('kubeconfig'), log: silentLog });
     return openBoards(client, config).finally(() => client.close());
   };
-  say(`The kubeconfig's certificate was renewed, and is good until ${await renewCertificate(config, boards, Date.now())}.`);
+  say(
+    `The kubeconfig's certificate was renewed, and is good until ${await renewCertificate(config, boards, Date.now())}.`,
+  );
 }
 
 /** Not to standard output, which may be JSON. */

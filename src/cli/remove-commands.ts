@@ -1,4 +1,8 @@
 import type { Command } from 'commander';
+import { publicKeyHash } from '../pki/pki.ts';
+import { systemClock } from '../process/clock.ts';
+import { openBoards } from '../shelf/lifecycle/open-boards.ts';
+import { promoteBoards } from '../shelf/lifecycle/promote-boards.ts';
 import { recoverStore } from '../shelf/lifecycle/recover-store.ts';
 import { removeBoard, replaceBoard } from '../shelf/lifecycle/remove-board.ts';
 import { boardGroup } from './board-group.ts';
@@ -9,7 +13,7 @@ import { type ClusterFlags, withCluster, withClusterFlags } from './with-client.
 
 type Flags = ClusterFlags & { readonly yes?: true; readonly address?: string };
 
-/** Adds `bramble board remove`, `replace` and `recover`. */
+/** Adds `bramble board remove`, `replace`, `promote` and `recover`. */
 export function registerRemoveCommands(program: Command): void {
   const add = (usage: string, description: string): Command =>
     withClusterFlags(boardGroup(program).command(usage).description(description)).option('--yes', 'do not ask');
@@ -28,6 +32,20 @@ export function registerRemoveCommands(program: Command): void {
           replaceBoard(client, board, asking(flags, `Replace ${board}?`)),
         ),
       ),
+  );
+  add('promote <board...>', 'make workers control boards: one control board grows to three, three to five').action(
+    async (names: string[], flags: Flags) => {
+      await withCluster(flags, 'board', async (client, config) => {
+        const boards = await openBoards(client, config);
+        const { ca } = await config.load();
+        if (ca === undefined) throw new Error("this takes a kubeconfig with the cluster's authority");
+        const options = { client, boards, clock: systemClock, caHash: publicKeyHash(ca) };
+        await promoteBoards([...new Set(names)], { ...options, ...asking(flags, `Promote ${names.join(', ')}?`) });
+      });
+      print(
+        `Done. In bramble.yaml, give ${names.join(' and ')} \`role: control\`, and \`taints: []\` if ordinary pods are to run there.`,
+      );
+    },
   );
   add('recover <board>', 'make the last control board a cluster again, when the others are lost for good')
     .option('--address <address>', 'where the board is (default: BOARD.local)')

@@ -20,7 +20,9 @@ export async function findOwnAddress(interfaceName?: string): Promise<OwnAddress
   const candidates =
     name === undefined ? Object.keys(all).filter((one) => !/^(lo|cni|veth|docker|bramble)/.test(one)) : [name];
   for (const candidate of candidates) {
-    const usable = all[candidate]?.filter((one) => one.family === 'IPv4' && !one.internal && !one.cidr?.endsWith('/32'));
+    const usable = all[candidate]?.filter(
+      (one) => one.family === 'IPv4' && !one.internal && !one.cidr?.endsWith('/32'),
+    );
     // A fixed address stays on the interface when a new router gives the board one of another network.
     const own = usable?.find(({ cidr }) => holds(cidr ?? '', route?.gateway ?? '')) ?? usable?.[0];
     if (own === undefined) continue;
@@ -34,7 +36,9 @@ async function defaultRoute(): Promise<{ interfaceName: string; gateway: string 
   const table = await readFile('/proc/net/route', 'utf8');
   const rows = table.split('\n').map((line) => line.split('\t'));
   const [interfaceName, , gateway = ''] = rows.find((row) => row[1] === '00000000' && row[7] === '00000000') ?? [];
-  return interfaceName === undefined ? undefined : { interfaceName, gateway: Buffer.from(gateway, 'hex').reverse().join('.') };
+  return interfaceName === undefined
+    ? undefined
+    : { interfaceName, gateway: Buffer.from(gateway, 'hex').reverse().join('.') };
 }
 
 function holds(cidr: string, address: string): boolean {

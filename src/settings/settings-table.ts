@@ -1,3 +1,4 @@
+import { WEEKLY_TIME } from '../api/system-updates.ts';
 import type { Schema } from './schema.ts';
 import type { Setting } from './setting.ts';
 import * as is from './setting-types.ts';
@@ -221,6 +222,13 @@ export const SETTINGS = {
   },
 
   // The operating system.
+  systemUpdates: {
+    scope: 'board',
+    place: 'top',
+    type: is.text('a day and a time such as Sun 03:30', WEEKLY_TIME),
+    about:
+      "Runs `bramble upgrade --system` each week at this time, as `Sun 03:30`, in the first control board's time zone.",
+  },
   watchdogSeconds: {
     scope: 'system',
     type: is.whole(0, 86_400),

@@ -47,7 +47,12 @@ export function createAuthenticator(options: AuthenticatorOptions): {
   const { expiredBoardsCaPem: caPem } = options;
   const expired = caPem === undefined ? [] : [expiredBoardAuthenticator(caPem, registry, nowMs)];
   const authenticator = unionAuthenticator(
-    [...proxies, withoutRemovedBoards(x509Authenticator(), registry), bearerAuthenticator(tokens, audiences), ...expired],
+    [
+      ...proxies,
+      withoutRemovedBoards(x509Authenticator(), registry),
+      bearerAuthenticator(tokens, audiences),
+      ...expired,
+    ],
     outside?.isOpen,
   );
   return { authenticator, tokens };

@@ -14,8 +14,10 @@ import { UNPACK_MS } from '../../shelf/lifecycle/release.ts';
 import { readBoardState } from './board-state.ts';
 import { installRelease } from './install-release.ts';
 import { readUsage } from './read-usage.ts';
+import { promote } from './promote.ts';
 import { renewCaller } from './renew-caller.ts';
 import type { MaintenanceOptions } from './run-maintenance.ts';
+import { beginSystemStep, readSystemState } from './system.ts';
 import { beginTrial, confirmTrial, undoTrial } from './trial.ts';
 
 interface Order {
@@ -57,6 +59,12 @@ const ORDERS: Readonly<Record<string, Order>> = {
     right: 'upgrade',
     run: async ({ board }, request) => renewCaller(board.files, request, (await bodyOf(request))['requestPem']),
   },
+  'GET /system': { right: 'upgrade', run: async (options) => JSON.stringify(await readSystemState(options)) },
+  'POST /system': {
+    right: 'upgrade',
+    run: async (options, request) => beginSystemStep(options, await bodyOf(request)),
+  },
+  'POST /promote': { right: 'upgrade', run: async (options, request) => promote(options, await bodyOf(request)) },
   'POST /fix': { right: 'upgrade', run: async () => doctor(['--fix']) },
   'GET /doctor': { right: 'log', run: async () => doctor([]) },
   'GET /usage': { right: 'log', run: async ({ board }) => JSON.stringify(await readUsage(board.files.data)) },

@@ -10,7 +10,11 @@ import { readCertificate, readSigningRequest, signRequest } from '../../pki/pki.
  * Signs a certificate for the caller's own user, for no longer than the one that it has shown. The API's own signer refuses
  * administrators. @returns a PEM
  */
-export async function renewCaller(files: BoardFiles, { socket }: IncomingMessage, requestPem: unknown): Promise<string> {
+export async function renewCaller(
+  files: BoardFiles,
+  { socket }: IncomingMessage,
+  requestPem: unknown,
+): Promise<string> {
   const authority = (await readControlKeys(files))?.cluster;
   if (authority === undefined) throw badRequest('only a control board signs certificates');
   const shown = readCertificate((socket as TLSSocket).getPeerX509Certificate()?.toString() ?? '');

@@ -12,6 +12,7 @@ import { isMap } from '../../settings/schema.ts';
 import type { Setting } from '../../settings/setting.ts';
 import { type Settings, settingRows } from '../../settings/settings-table.ts';
 import { settingsOfBoard, type ShelfFile } from '../../settings/shelf-file.ts';
+import { applySystem, planSystem, type SystemChange } from './apply-system.ts';
 import type { BoardLink } from './board-link.ts';
 import { type KnownBoard, obstacles, rollOut, type RolloutOptions, type Step } from './rollout.ts';
 
@@ -33,6 +34,7 @@ export interface SettingsPlan {
   readonly refusals: readonly string[];
   readonly patch: Readonly<Record<string, string | null>>;
   readonly steps: readonly Step[];
+  readonly systems: readonly SystemChange[];
 }
 
 const NEVER = new AbortController().signal;
@@ -63,24 +65,29 @@ export async function planSettings(
       ...silent.map(({ name }) => `the control board ${name} was not compared`),
     );
   }
+  const compared = await Promise.all(boards.map(async ({ link }) => planSystem(link, shelf)));
+  const systems = compared.filter((one) => typeof one !== 'string').filter((one) => one.differences.length > 0);
   return {
-    differences: [...differences, ...plans.flatMap((plan) => plan.differences)],
-    unknown,
+    differences: [...differences, ...[...plans, ...systems].flatMap((plan) => plan.differences)],
+    unknown: [...unknown, ...compared.filter((one) => typeof one === 'string')],
+    systems,
     refusals,
     patch,
     steps,
   };
 }
 
-/** Changes the boards one after the other, each on trial, and then the cluster's settings. @throws Error as `rollOut` */
+/** Changes the boards one after the other, each on trial, then the cluster's settings, and the boards' systems last. @throws Error as `rollOut` */
 export async function applySettings(client: ApiClient, plan: SettingsPlan, options: RolloutOptions): Promise<void> {
   if (plan.refusals.length > 0) throw new Error(`nothing was changed: ${plan.refusals.join('; ')}`);
   const onConfirmed = async ({ link, state, change }: Step): Promise<void> =>
     updateNode(client, link.name, [state.config, change.config ?? state.config]);
   await rollOut(plan.steps, { ...options, keepsPrevious: false, onConfirmed });
-  if (Object.keys(plan.patch).length === 0) return;
-  await createClusterSettings(client, {}, NEVER);
-  await client.patch(configMaps, NETWORK_SETTINGS, { type: 'merge', body: { data: plan.patch } });
+  if (Object.keys(plan.patch).length > 0) {
+    await createClusterSettings(client, {}, NEVER);
+    await client.patch(configMaps, NETWORK_SETTINGS, { type: 'merge', body: { data: plan.patch } });
+  }
+  await applySystem(plan.systems, options);
 }
 
 /** Only the keys of the table: others, such as named pools, are the owner's own. */
@@ -132,13 +139,19 @@ function planBoard(
   const refusals = [
     ...wrong.map((one) => `${link.name} runs a newer release than this command: ${one}`),
     ...changed.filter(([, row]) => row.isFixed).map(([name]) => `${name} cannot change once the cluster is founded`),
-    ...(shelf.boards[link.name]?.role === state.role ? [] : [`${link.name} needs a new card to change its role`]),
+    ...(shelf.boards[link.name]?.role === state.role ? [] : [roleAdvice(link.name, state.role)]),
   ];
   return {
     step: { link, state, change: { config: boardConfigText(link.name, state.role, wanted) } },
     differences: changed.map(([name, row]) => differenceOf(link.name, [name, row], [from?.[name], to?.[name]])),
     refusals,
   };
+}
+
+function roleAdvice(name: string, role: string): string {
+  return role === 'worker'
+    ? `${name} is a worker: bramble board promote ${name}`
+    : `${name} is a control board, and needs a new card to change its role`;
 }
 
 function differenceOf(

@@ -49,6 +49,30 @@ export interface Trial extends Change {
   readonly seconds: number;
 }
 
+/** The steps of board/maintenance/system.sh. */
+export const SYSTEM_STEPS = ['fetch', 'install', 'settings'] as const;
+/** The settings of the scope `system` that `bramble apply` carries. The others need files of the owner's machine, or bear on fencing. */
+export const CARRIED_SETTINGS = ['swapOff', 'projectQuotas', 'packages', 'registryMirrors', 'pauseImage'] as const;
+
+/** A step, with the settings for `settings`. */
+export interface SystemOrder {
+  readonly step: (typeof SYSTEM_STEPS)[number];
+  readonly settings?: Readonly<Record<string, unknown>>;
+}
+
+/** A board's operating system. */
+export interface SystemState {
+  /** Whether a step is at work. */
+  readonly isRunning: boolean;
+  /** `ok`, or why the last step failed. */
+  readonly outcome: string;
+  /** Packages with an update, as of the last `fetch`. */
+  readonly pending: readonly string[];
+  readonly needsRestart: boolean;
+  /** As the playbook has set them last. */
+  readonly settings?: Readonly<Record<string, unknown>>;
+}
+
 /** The orders that a board takes. Each throws an Error that names the board. */
 export interface BoardLink {
   readonly name: string;
@@ -68,5 +92,10 @@ export interface BoardLink {
   doctor(isToFix: boolean): Promise<string>;
   /** Has a control board sign a request for the caller's own user. @returns the certificate */
   renew(requestPem: string): Promise<string>;
+  system(): Promise<SystemState>;
+  /** Returns when the step has begun. */
+  beginSystem(order: SystemOrder): Promise<void>;
+  /** Makes a worker a control board. @param token one for control boards */
+  promote(token: string): Promise<void>;
   power(action: 'reboot' | 'poweroff'): Promise<void>;
 }

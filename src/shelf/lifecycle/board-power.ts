@@ -14,7 +14,8 @@ export interface PowerOptions {
 }
 
 const LOOK_MS = 2_000;
-const DRAIN_MS = 600_000;
+/** Time for pods to leave a board. */
+export const DRAIN_MS = 600_000;
 /** A file system that is checked on a slow card. */
 const BOOT_MS = 900_000;
 const STOP_MS = 120_000;
@@ -25,19 +26,25 @@ export async function restartBoard(
   name: string,
   options: PowerOptions & { readonly isForced: boolean },
 ): Promise<void> {
-  const { client, boards, progress } = options;
-  const board = boardNamed(boards, name);
-  const { starts } = await board.state();
+  const board = boardNamed(options.boards, name);
+  await board.state();
   const wasOpen = await prepare(board, options);
-  await progress.stage(`${name} restarts`, async () => {
+  await rebootBoard(board, options);
+  if (wasOpen) await setUnschedulable(options.client, name, false);
+}
+
+/** Restarts a board as it is, and waits until it is healthy. */
+export async function rebootBoard(board: BoardLink, options: PowerOptions): Promise<void> {
+  const { name } = board;
+  const { starts } = await board.state();
+  await options.progress.stage(`${name} restarts`, async () => {
     await board.power('reboot');
     // A part that starts has a new name in `starts`; after a boot all have.
     const isBack = (now?: BoardState): boolean =>
       now?.problems.length === 0 && now.starts.split(' ').every((start) => !starts.split(' ').includes(start));
-    if (!(await until(board, isBack, { ...options, timeoutMs: BOOT_MS })))
+    if (!(await untilState(board, isBack, { ...options, timeoutMs: BOOT_MS })))
       throw new Error(`${name} is not back and healthy, and stays cordoned: bramble doctor ${name}`);
   });
-  if (wasOpen) await setUnschedulable(client, name, false);
 }
 
 /** Drains a board and switches it off. It stays cordoned. */
@@ -95,7 +102,7 @@ async function switchOff(boards: readonly BoardLink[], options: PowerOptions): P
   if (boards.length === 0) return [];
   const one = async (board: BoardLink): Promise<readonly string[]> => {
     await board.power('poweroff');
-    const isOff = await until(board, (now) => now === undefined, { ...options, timeoutMs: STOP_MS });
+    const isOff = await untilState(board, (now) => now === undefined, { ...options, timeoutMs: STOP_MS });
     return isOff ? [] : [`${board.name} is still running`];
   };
   return options.progress.stage(`shutting down ${boards.map(({ name }) => name).join(' ')}`, async () =>
@@ -107,7 +114,8 @@ async function stateOf(board: BoardLink): Promise<BoardState | undefined> {
   return board.state().catch(() => undefined);
 }
 
-async function until(
+/** Waits for a state, which is undefined while the board does not answer. @returns false when the time is up */
+export async function untilState(
   board: BoardLink,
   isSo: (state: BoardState | undefined) => boolean,
   { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },

@@ -49,7 +49,8 @@ export async function renewCertificate(
   const { cert = '', key = '' } = await config.load();
   const { subject, notAfterMs } = readCertificate(cert);
   const request = await createSigningRequest(key, subject);
-  const fresh = nowMs < notAfterMs ? await signOnBoard(await openBoards(), request) : await signHere(config, request, nowMs);
+  const fresh =
+    nowMs < notAfterMs ? await signOnBoard(await openBoards(), request) : await signHere(config, request, nowMs);
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
   await replaceText(config, [
     [base64(cert), base64(fresh)],

@@ -8,6 +8,7 @@ import { nodes } from '../../client/resources.ts';
 import { httpsRequest } from '../../wire/http.ts';
 import type { BoardUsage, UsageLink } from '../bench/board-usage.ts';
 import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER } from './board-link.ts';
+import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER, type SystemState } from './board-link.ts';
 import { type ReleaseFile, UNPACK_MS } from './release.ts';
 
 /** Where a board listens. Its certificate must be for `name`. */
@@ -76,6 +77,9 @@ export function linkTo(board: BoardAddress, identity: ClientIdentity): BoardLink
       }),
     doctor: async (isToFix) => ask(isToFix ? { method: 'POST', path: '/fix' } : { method: 'GET', path: '/doctor' }),
     renew: async (requestPem) => ask({ method: 'POST', path: '/certificate', json: { requestPem } }),
+    system: async () => JSON.parse(await ask({ method: 'GET', path: '/system', timeoutMs: STATE_MS })) as SystemState,
+    beginSystem: async (step) => order('/system', step),
+    promote: async (token) => order('/promote', { token }),
     power: async (action) => order('/power', { action }),
   };
 }

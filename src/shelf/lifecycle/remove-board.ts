@@ -158,7 +158,7 @@ async function takeOut(
 }
 
 /** The next control board may be replaced only when this one counts for the majority. @throws Error after ten minutes */
-async function untilVoting(client: ApiClient, board: string): Promise<void> {
+export async function untilVoting(client: ApiClient, board: string): Promise<void> {
   for (const endMs = performance.now() + DRAIN_MS; performance.now() < endMs; await sleep(LOOK_MS)) {
     const members = await callControlBoard<readonly StoreMemberState[]>(client, { name: 'members' }).catch(() => []);
     const node = await findObject(client, nodes, { namespace: '', name: board }).catch(() => undefined);

@@ -37,10 +37,13 @@ const RETURN_MS = 180_000;
 const NEVER = new AbortController().signal;
 
 /** Asks all boards at once. @throws Error that names each one that does not answer */
-export async function knowBoards(links: readonly BoardLink[]): Promise<readonly KnownBoard[]> {
+export async function knowBoards(
+  links: readonly BoardLink[],
+  refusal = 'nothing was changed:',
+): Promise<readonly KnownBoard[]> {
   const answers = await Promise.allSettled(links.map(async (link) => ({ link, state: await link.state() })));
   const silent = answers.flatMap((one) => (one.status === 'rejected' ? [errorText(one.reason)] : []));
-  if (silent.length > 0) throw new Error(`nothing was changed: ${[...new Set(silent)].join('; ')}`);
+  if (silent.length > 0) throw new Error(`${refusal} ${[...new Set(silent)].join('; ')}`);
   return answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
 }
 

@@ -30,7 +30,9 @@ export async function searchCluster(caPem: string): Promise<string> {
   };
   const browsers = Object.values(networkInterfaces())
     .flatMap((all) => all?.find(({ family, internal }) => family === 'IPv4' && !internal) ?? [])
-    .map(async ({ address }) => runBrowser((heard) => void prove(heard), { address, onError: () => undefined }, stop.signal));
+    .map(async ({ address }) =>
+      runBrowser((heard) => void prove(heard), { address, onError: () => undefined }, stop.signal),
+    );
   const timer = setTimeout(() => resolve(undefined), SEARCH_MS + ANSWER_MS);
   const url = await promise;
   clearTimeout(timer);

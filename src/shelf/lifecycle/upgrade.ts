@@ -24,7 +24,7 @@ export async function upgrade(
   options: UpgradeOptions,
 ): Promise<readonly string[]> {
   const { progress, isDryRun } = options;
-  const boards = await boardsOf(links, options.without);
+  const boards = await knowBoards(linksWithout(links, options.without));
   const steps = boards
     .map((board) => {
       const release = releaseFor(board, releases);
@@ -57,7 +57,7 @@ export async function upgrade(
 
 /** Returns each board to the release before its last upgrade. It also runs on an unhealthy cluster. @returns as `upgrade` */
 export async function upgradeBack(links: readonly BoardLink[], options: UpgradeOptions): Promise<readonly string[]> {
-  const boards = await boardsOf(links, options.without);
+  const boards = await knowBoards(linksWithout(links, options.without));
   const steps = boards.flatMap((board) => {
     const { previous } = board.state;
     return previous === undefined ? [] : [{ ...board, previous, change: { folder: previous.folder } }];
@@ -72,7 +72,8 @@ export async function upgradeBack(links: readonly BoardLink[], options: UpgradeO
   return steps.map(({ link }) => link.name);
 }
 
-async function boardsOf(links: readonly BoardLink[], without: readonly string[]): Promise<readonly KnownBoard[]> {
+/** All boards but the named workers. @throws Error for a name that is no worker's */
+export function linksWithout(links: readonly BoardLink[], without: readonly string[]): readonly BoardLink[] {
   refuse(
     without.filter((name) => !links.some((link) => link.name === name)).map((name) => `there is no board ${name}`),
   );
@@ -80,7 +81,7 @@ async function boardsOf(links: readonly BoardLink[], without: readonly string[])
   refuse(
     left.filter(({ isControl }) => isControl).map(({ name }) => `${name} is a control board, and cannot be left out`),
   );
-  return knowBoards(links.filter((link) => !left.includes(link)));
+  return links.filter((link) => !left.includes(link));
 }
 
 function releaseFor({ link, state }: KnownBoard, releases: readonly ReleaseFile[]): ReleaseFile {

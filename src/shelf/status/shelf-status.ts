@@ -7,6 +7,7 @@ import { certificateProblems } from './certificate-problems.ts';
 import { type Metrics, valueOf } from './metric-text.ts';
 import { mirrorProblems } from './mirror-problems.ts';
 import { podProblems } from './pod-problems.ts';
+import { systemProblems } from './system-problems.ts';
 import type { Shelf } from './shelf.ts';
 
 export interface BoardStatus {
@@ -67,6 +68,7 @@ export function shelfStatus(shelf: Shelf): ShelfStatus {
       ...copyProblems(shelf),
       ...mirrorProblems(shelf),
       ...certificateProblems(shelf),
+      ...systemProblems(shelf),
       ...podProblems(shelf.pods),
     ],
   };
@@ -160,5 +162,11 @@ function versionProblems(boards: readonly BoardStatus[]): readonly Problem[] {
 function kubeconfigProblems({ kubeconfigEndsMs, nowMs }: Shelf): readonly Problem[] {
   if (kubeconfigEndsMs === undefined || kubeconfigEndsMs - nowMs > 30 * DAY_MS) return [];
   const days = Math.max(0, Math.floor((kubeconfigEndsMs - nowMs) / DAY_MS));
-  return [{ about: 'kubeconfig', text: `it ends in ${days} days`, next: 'on a control board: bramble kubeconfig' }];
+  return [
+    {
+      about: 'kubeconfig',
+      text: `it ends in ${days} days`,
+      next: 'bramble reconnect, or on a control board: bramble kubeconfig',
+    },
+  ];
 }

@@ -1,5 +1,12 @@
 import type { Clock } from '../../../src/process/clock.ts';
-import type { BoardLink, BoardState, InstalledRelease, Trial } from '../../../src/shelf/lifecycle/board-link.ts';
+import type {
+  BoardLink,
+  BoardState,
+  InstalledRelease,
+  SystemOrder,
+  SystemState,
+  Trial,
+} from '../../../src/shelf/lifecycle/board-link.ts';
 import { releaseFolder } from '../../../src/shelf/lifecycle/release.ts';
 import type { UpgradeOptions } from '../../../src/shelf/lifecycle/upgrade.ts';
 
@@ -54,9 +61,22 @@ class ModelBoard implements BoardLink {
   readonly isControl: boolean;
   runs: { folder: string; config: string };
   /** How anything on trial fails here, unless it is the way back. */
-  fault: 'never starts' | 'ends after 30 s' | 'dies for good' | undefined;
+  fault: 'never starts' | 'ends after 30 s' | 'dies for good' | 'does not boot' | undefined;
   /** Overrides parts of its state. */
   says: Partial<BoardState> = {};
+  os: Omit<SystemState, 'isRunning'> = {
+    outcome: 'ok',
+    pending: [],
+    needsRestart: false,
+    settings: {
+      swapOff: true,
+      projectQuotas: true,
+      packages: ['runc'],
+      registryMirrors: {},
+      pauseImage: 'registry.k8s.io/pause:3.10',
+    },
+  };
+  #busyUntilMs = 0;
   readonly #shelf: ModelShelf;
   readonly #folders = [OLD];
   #startMs = -Infinity;
@@ -130,9 +150,38 @@ class ModelBoard implements BoardLink {
 
   async power(action: string): Promise<void> {
     this.#shelf.orders.push(`${action} ${this.name}`);
-    this.#startMs = action === 'poweroff' ? Infinity : this.#shelf.nowMs;
+    this.#startMs = action === 'poweroff' || this.fault === 'does not boot' ? Infinity : this.#shelf.nowMs;
+    this.os = { ...this.os, needsRestart: false };
   }
 
+  async system(): Promise<SystemState> {
+    if (this.isDown()) throw new Error(`${this.name} does not answer`);
+    return { ...this.os, isRunning: this.#shelf.nowMs < this.#busyUntilMs };
+  }
+
+  async beginSystem({ step, settings }: SystemOrder): Promise<void> {
+    this.#busyUntilMs = this.#shelf.nowMs + START_MS;
+    this.os = { ...this.os, outcome: this.os.outcome.startsWith('E:') ? this.os.outcome : 'ok' };
+    if (step === 'fetch') return;
+    this.#shelf.orders.push(`${step} ${this.name}`);
+    if (step === 'settings') this.os = { ...this.os, settings: { ...settings } };
+    else
+      this.os = {
+        ...this.os,
+        pending: [],
+        needsRestart: this.os.needsRestart || this.os.pending.includes('linux-image'),
+      };
+  }
+
+  /** The power goes and comes back. */
+  pullPlug(): void {
+    if (this.#shelf.nowMs < this.#busyUntilMs) this.os = { ...this.os, outcome: 'it was interrupted' };
+    this.os = { ...this.os, needsRestart: false };
+    [this.#startMs, this.#busyUntilMs] = [this.#shelf.nowMs, 0];
+    this.#goBack('the board lost power', this.#shelf.nowMs);
+  }
+
+  promote = async (): Promise<void> => void this.#shelf.orders.push(`promote ${this.name}`);
   logs = async (): Promise<string> => 'joining with bramble1.abc.def.ghi at https://ann:hunter22@nas.home\n';
   renew = async (): Promise<string> => Promise.reject(new Error('a model signs nothing'));
   doctor = async (): Promise<string> => '[]';

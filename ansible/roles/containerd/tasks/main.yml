@@ -5,6 +5,12 @@
     mode: '0644'
   notify: Containerd runs with its new configuration
 
+- name: Folder for all registries exists
+  ansible.builtin.file:
+    path: /etc/containerd/certs.d
+    state: directory
+    mode: '0755'
+
 - name: Folders for registry mirrors exist
   ansible.builtin.file:
     path: '/etc/containerd/certs.d/{{ item.key }}'
@@ -18,6 +24,21 @@
     dest: '/etc/containerd/certs.d/{{ item.key }}/hosts.toml'
     mode: '0644'
   loop: '{{ bramble_registry_mirrors | dict2items }}'
+
+- name: Mirrors that this role configured earlier are known
+  ansible.builtin.find:
+    paths: /etc/containerd/certs.d
+    patterns: hosts.toml
+    contains: '# Written by Ansible \(role containerd\)'
+    recurse: true
+  register: containerd_mirrors
+
+- name: Mirrors that are no longer wanted are gone
+  ansible.builtin.file:
+    path: '{{ item }}'
+    state: absent
+  loop: "{{ containerd_mirrors.files | map(attribute='path') | list }}"
+  when: item | dirname | basename not in bramble_registry_mirrors
 
 - name: Containerd runs, now and after every start
   ansible.builtin.systemd_service:
