@@ -1,4 +1,4 @@
-import { addressCount, formatIpv4, holdsIpv4, parseIpv4, parseIpv4Cidr } from './ipv4.ts';
+import { addressAt, addressCount, holds, parseAddress, parseNetwork } from './address.ts';
 
 /** The home's network now and under earlier routers, the latest first; each as `192.168.1.0/24`. */
 export interface HomeNetworks {
@@ -11,10 +11,10 @@ export interface HomeNetworks {
  * purpose.
  */
 export function movedAddress(address: string, { present, former }: HomeNetworks): string {
-  const [to, number] = [parseIpv4Cidr(present), parseIpv4(address)];
-  if (to === undefined || number === undefined || holdsIpv4(to, address)) return address;
-  const from = former.map(parseIpv4Cidr).find((one) => one !== undefined && holdsIpv4(one, address));
-  return from === undefined ? address : formatIpv4(to.base + ((number - from.base) % addressCount(to)));
+  const [to, own] = [parseNetwork(present), parseAddress(address)];
+  const from = parseNetwork(former.find((one) => holds(one, address)) ?? '');
+  if (to === undefined || own === undefined || from === undefined || holds(to, address)) return address;
+  return addressAt(present, (own.value - from.value) % addressCount(to));
 }
 
 /** A copy of a JSON value in which `movedAddress` has replaced each address. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isIpv4 } from '../api/ipv4.ts';
+import { isIpv4 } from '../api/address.ts';
 import { writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { runBrowser } from '../host/mdns.ts';

@@ -1,4 +1,4 @@
-import { formatIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
+import { canonicalCidr, isCidr } from '../api/address.ts';
 import { type HomeNetworks, movedAddress } from '../api/moved-address.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { OwnAddress } from '../host/own-address.ts';
@@ -15,10 +15,10 @@ export async function noteNetworks(
   own: OwnAddress | string,
   more: readonly string[] = [],
 ): Promise<HomeNetworks> {
-  const present = typeof own === 'string' ? own : networkOf(own);
+  const present = typeof own === 'string' ? own : canonicalCidr(`${own.address}/${own.prefixLength}`);
   const before = (await readFileIfThere(path)) ?? '';
   const former = [...new Set([...before.split('\n'), ...more])]
-    .filter((one) => one !== present && parseIpv4Cidr(one) !== undefined)
+    .filter((one) => one !== present && isCidr(one))
     .slice(0, FORMER_MAX);
   const text = `${[present, ...former].join('\n')}\n`;
   // A full card must not keep the board from starting.
@@ -30,8 +30,4 @@ export async function noteNetworks(
 export function inPresentNetwork(config: BoardConfig, networks: HomeNetworks): BoardConfig {
   const { apiAddress } = config;
   return apiAddress === undefined ? config : { ...config, apiAddress: movedAddress(apiAddress, networks) };
-}
-
-function networkOf({ address, prefixLength }: OwnAddress): string {
-  return `${formatIpv4(parseIpv4Cidr(`${address}/${prefixLength}`)?.base ?? 0)}/${prefixLength}`;
 }

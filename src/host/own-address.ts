@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { holdsIpv4, parseIpv4Cidr } from '../api/ipv4.ts';
+import { holds } from '../api/address.ts';
 
 export interface OwnAddress {
   readonly address: string;
@@ -39,11 +39,6 @@ async function defaultRoute(): Promise<{ interfaceName: string; gateway: string 
   return interfaceName === undefined
     ? undefined
     : { interfaceName, gateway: Buffer.from(gateway, 'hex').reverse().join('.') };
-}
-
-function holds(cidr: string, address: string): boolean {
-  const network = parseIpv4Cidr(cidr);
-  return network !== undefined && holdsIpv4(network, address);
 }
 
 /** Whether an interface of this machine is in the address's network. */

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { errorText } from '../../api/error-text.ts';
-import { isIpv4 } from '../../api/ipv4.ts';
+import { isIpv4 } from '../../api/address.ts';
 import { proveServer } from '../../bootstrap/discovery.ts';
 import { type Announcement, runBrowser } from '../../host/mdns.ts';
 import { publicKeyHash } from '../../pki/pki.ts';
