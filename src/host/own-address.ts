@@ -38,7 +38,7 @@ async function defaultRoute(): Promise<{ interfaceName: string; gateway: string 
   const [interfaceName, , gateway = ''] = rows.find((row) => row[1] === '00000000' && row[7] === '00000000') ?? [];
   return interfaceName === undefined
     ? undefined
-    : { interfaceName, gateway: Buffer.from(gateway, 'hex').reverse().join('.') };
+    : { interfaceName, gateway: Buffer.from(gateway, 'hex').toReversed().join('.') };
 }
 
 /** Whether an interface of this machine is in the address's network. */

@@ -21,7 +21,7 @@ export function expiredBoardAuthenticator(caPem: string, registry: RegistryAcces
       async authenticate({ peerCertificate: certificate, isPeerVerified, path }) {
         if (isPeerVerified || certificate === undefined || !REQUESTS.test(path)) return null;
         const isDead =
-          certificate.validToDate.getTime() < nowMs() && certificate.keyUsage?.includes(CLIENT_AUTH) === true;
+          certificate.validToDate.getTime() < nowMs() && [certificate.keyUsage].flat().includes(CLIENT_AUTH);
         return isDead && certificate.verify(new X509Certificate(caPem).publicKey) ? userOf(certificate) : null;
       },
     },

@@ -68,5 +68,5 @@ async function inventoryOf(place: Place, settings: unknown): Promise<string> {
 }
 
 async function isUnitRunning(): Promise<boolean> {
-  return /^activ/.test((await execAny(['systemctl', 'is-active', UNIT])).stdout);
+  return (await execAny(['systemctl', 'is-active', UNIT])).stdout.startsWith('activ');
 }
