@@ -1,7 +1,8 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { userAgent } from '../api/version.ts';
 import { runApiServer } from '../apiserver/run-apiserver.ts';
-import { type ControlKeys, readControlKeys } from '../bootstrap/authorities.ts';
+import { type ControlKeys, readControlKeys, ringKeyFile, ROTATION_FILES } from '../bootstrap/authorities.ts';
 import { sharedApiNames } from '../bootstrap/board-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
 import { labelControlBoard } from '../bootstrap/control-label.ts';
@@ -161,7 +162,7 @@ async function apiServer(
       etcdServers: [LOCAL_STORE, ...member.otherClientUrls],
       etcdMembers: { ownUrl: member.clientUrl, onChange: (urls) => void remember(urls) },
       etcdTls: { caFile: pki('store-ca.crt'), certFile: store.cert, keyFile: store.key },
-      encryption: { ...chosen.encryption, clusterKeyFile: pki('ca.key') },
+      encryption: { ...chosen.encryption, clusterKeyFile: ringKeyFile(files) },
       bindAddress: '0.0.0.0',
       securePort: API_PORT,
       tlsCertFile: serving.cert,
@@ -170,7 +171,7 @@ async function apiServer(
       renewsExpiredBoards: true,
       serviceAccountIssuer: `https://kubernetes.default.svc.${config.clusterDomain}`,
       serviceAccountSigningKeyFile: pki('sa.key'),
-      serviceAccountKeyFiles: [],
+      serviceAccountKeyFiles: [pki(ROTATION_FILES.otherTokenKey)].filter((path) => existsSync(path)),
       apiAudiences: [],
       kubelet: { caFile: pki('ca.crt'), certFile: kubelet.cert, keyFile: kubelet.key },
       proxyClient: { certFile: frontProxy.cert, keyFile: frontProxy.key },

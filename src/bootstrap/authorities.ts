@@ -1,5 +1,7 @@
 import { createAuthority, createKey, publicKeyHash, publicKeyOf, type Authority } from '../pki/pki.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BoardFiles } from './board-files.ts';
 import { createToken, formatToken, type JoinToken, parseToken } from './token.ts';
@@ -14,6 +16,20 @@ export interface ControlKeys {
   readonly frontProxy: Authority;
   /** Signs service-account tokens; PEM. */
   readonly serviceAccountKey: string;
+  /** During a rotation: the public key of other tokens that are believed. */
+  readonly otherTokenKey?: string;
+  /** After a rotation: the cluster's authority, signed by the one before. Running pods know only that one. */
+  readonly crossPem?: string;
+  /** After a rotation: the key of the first cluster authority, which opens the Secrets in the store and in its backups. */
+  readonly ringKey?: string;
+}
+
+/** File names of the keys that rotations bring. */
+export const ROTATION_FILES = { otherTokenKey: 'sa-other.pub', crossPem: 'ca-cross.pem', ringKey: 'ring.key' } as const;
+
+/** The file whose key opens the Secrets in the store. */
+export function ringKeyFile({ pki }: BoardFiles): string {
+  return join(pki, existsSync(join(pki, ROTATION_FILES.ringKey)) ? ROTATION_FILES.ringKey : 'ca.key');
 }
 
 /** File names below the pki folder, as kubeadm calls them (the store's as its etcd folder). */
@@ -45,11 +61,20 @@ export async function readControlKeys(files: BoardFiles): Promise<ControlKeys | 
   const { cluster, store, frontProxy } = found;
   if (cluster === undefined || store === undefined || frontProxy === undefined || serviceAccountKey === undefined)
     return undefined;
-  return { cluster, store, frontProxy, serviceAccountKey };
+  const more: Record<string, string> = {};
+  for (const [field, name] of Object.entries(ROTATION_FILES)) {
+    const text = await read(name);
+    if (text !== undefined) more[field] = text;
+  }
+  return { cluster, store, frontProxy, serviceAccountKey, ...more };
 }
 
 /** The cluster authority's key goes last: it is what says that the set is whole. */
 export async function writeControlKeys(files: BoardFiles, keys: ControlKeys): Promise<void> {
+  for (const [field, name] of Object.entries(ROTATION_FILES)) {
+    const [path, text] = [join(files.pki, name), keys[field as keyof typeof ROTATION_FILES]];
+    await (text === undefined ? rm(path, { force: true }) : writeFileAtomic(path, text));
+  }
   await writeFileAtomic(join(files.pki, 'sa.key'), keys.serviceAccountKey);
   await writeFileAtomic(join(files.pki, 'sa.pub'), publicKeyOf(keys.serviceAccountKey), 0o644);
   for (const name of NAMES.toReversed()) {

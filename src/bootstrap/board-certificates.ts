@@ -2,6 +2,7 @@ import { addressAt } from '../api/address.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import {
   belongsTogether,
+  certificatesIn,
   issue,
   readCertificate,
   type Authority,
@@ -132,10 +133,9 @@ function whyNotYet(certPem: string | undefined, nowMs: number): string | undefin
   return isOfThePast ? undefined : 'it was made while the clock was ahead';
 }
 
-/** The leaf of a chain. */
+/** The first certificate of a chain or a bundle. */
 function firstOf(pem: string): string {
-  const end = '-----END CERTIFICATE-----';
-  return pem.slice(0, pem.indexOf(end) + end.length);
+  return certificatesIn(pem)[0] ?? '';
 }
 
 /** A certificate of a control board that must be made anew. */
@@ -181,7 +181,8 @@ export async function renewLocalCertificates(
     const fresh = await issue({ authority, subject, usages, altNames, nowMs, lifetimeMs: LIFETIME_MS });
     // Key first: a plug pulled in between leaves a pair that does not match, which the next start mends.
     await writeFileAtomic(pair.key, fresh.keyPem);
-    const chain = certificate.isChain === true ? fresh.certPem + authority.certPem : fresh.certPem;
+    const chain =
+      certificate.isChain === true ? fresh.certPem + (keys.crossPem ?? '') + firstOf(authority.certPem) : fresh.certPem;
     await writeFileAtomic(pair.cert, chain, 0o644);
   }
   return due;

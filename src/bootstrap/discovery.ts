@@ -141,9 +141,12 @@ export async function proveServer(
   socket.once('error', reject);
   try {
     const peer = await promise;
-    const caPem = checkChain(peer, caHash, Date.now());
+    const issuer = checkChain(peer, caHash, Date.now());
     checkServer(address, peer);
-    return caPem;
+    // After a rotation the authority is shown twice: signed by the one before it, and then by itself.
+    for (let one = socket.getPeerX509Certificate(); one !== undefined; one = one.issuerCertificate)
+      if (one.publicKey.equals(issuer.publicKey) && one.verify(issuer.publicKey)) return one.toString();
+    throw new Error('the server shows no authority with its certificate');
   } finally {
     socket.destroy();
   }
@@ -171,7 +174,7 @@ export async function checkClock(
 }
 
 /** @throws Error when the chain does not end in the authority of this hash, or its dates do not fit the board's clock */
-function checkChain(peer: DetailedPeerCertificate, caHash: string, nowMs: number): string {
+function checkChain(peer: DetailedPeerCertificate, caHash: string, nowMs: number): X509Certificate {
   const issuer = peer.issuerCertificate as DetailedPeerCertificate | undefined;
   if (issuer?.raw === undefined || issuer.raw.equals(peer.raw))
     throw new Error('the server shows no authority with its certificate');
@@ -187,7 +190,7 @@ function checkChain(peer: DetailedPeerCertificate, caHash: string, nowMs: number
     throw new WrongClockError(
       `the server's certificate has expired on ${leaf.validTo}, or this board's clock is ahead`,
     );
-  return authority.toString();
+  return authority;
 }
 
 /** A day as people write it to logs. No time: what is said again and again must read the same, to be said once. */

@@ -8,7 +8,7 @@ import type { ApiClient } from '../client/api-client.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { findOwnAddress, isOwnAddress, type OwnAddress } from '../host/own-address.ts';
-import { createKey, publicKeyHash, readCertificate, type Subject } from '../pki/pki.ts';
+import { certificatesIn, createKey, publicKeyHash, readCertificate, type Subject } from '../pki/pki.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
 import { isFounding, readControlKeys, writeControlKeys } from './authorities.ts';
 import {
@@ -31,6 +31,7 @@ import {
 } from './discovery.ts';
 import { inPresentNetwork, noteNetworks } from './home-networks.ts';
 import { founderMember, joinStore, memberUrls, readStoreMember, writeStoreMember } from './join-store.ts';
+import { takeNextKeys } from './next-keys.ts';
 import { CONTROL_KEYS, controlKeysOf } from './publish.ts';
 import { requestCertificate } from './request-certificate.ts';
 import { bearerOf, type JoinToken } from './token.ts';
@@ -57,6 +58,7 @@ export async function runJoin(options: JoinOptions, signal: AbortSignal): Promis
   let [last, said] = ['', ''];
   for (;;) {
     try {
+      await takeNextKeys(options.files);
       const own = await findOwnAddress(config.interfaceName);
       if (own === undefined) throw new Error('this board has no IPv4 address yet');
       if (config.nodeAddress !== undefined && !isOwnAddress(config.nodeAddress))
@@ -155,11 +157,13 @@ async function joinWorker(options: JoinOptions, own: OwnAddress, signal: AbortSi
   // With the token of another cluster it goes there: what it had is that of control boards that are no more.
   if (caPem !== undefined && isOf(config, caPem)) {
     checkClockAfter(caPem);
-    const found = { certPem: await readFileIfThere(pair.cert), keyPem: await readFileIfThere(pair.key), caPem };
-    const why = whyRenew({ subject: nodeSubject(config), altNames: [] }, found, Date.now());
+    const found = { certPem: await readFileIfThere(pair.cert), keyPem: await readFileIfThere(pair.key) };
+    // During a rotation there are two authorities, and either may have signed it.
+    const wanted = { subject: nodeSubject(config), altNames: [] };
+    const whys = certificatesIn(caPem).map((one) => whyRenew(wanted, { ...found, caPem: one }, Date.now()));
+    isExpired = whys.includes(EXPIRED);
     // The agent renews it, and a dead one too while its Node exists.
-    if (why === undefined || why === IN_LAST_THIRD || (why === EXPIRED && config.token === undefined)) return;
-    isExpired = why === EXPIRED;
+    if (whys.includes(undefined) || whys.includes(IN_LAST_THIRD) || (isExpired && config.token === undefined)) return;
   }
   await joinByToken(options, own, signal).catch((error: unknown) => {
     if (!isExpired || !isReason(error, 'Unauthorized')) throw error;

@@ -5,8 +5,9 @@ import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { createAuthority, createKey, issue } from '../pki/pki.ts';
 import { pause } from '../process/pause.ts';
-import { whyRenew } from './board-certificates.ts';
+import { EXPIRED, whyRenew } from './board-certificates.ts';
 import { type BoardFiles, keyPair } from './board-files.ts';
+import { writeKeyPair } from './next-keys.ts';
 import { requestCertificate } from './request-certificate.ts';
 
 interface KubeletCertificatesOptions {
@@ -21,6 +22,8 @@ interface KubeletCertificatesOptions {
 const CHECK_MS = 60_000;
 /** A request that failed is made again after this; the Node's addresses may not be known yet. */
 const AGAIN_MS = 10_000;
+/** The client has taken up a new certificate by then. */
+const RELOAD_MS = 15_000;
 const HOUR_MS = 3_600_000;
 
 interface Wanted {
@@ -72,7 +75,11 @@ export async function runKubeletCertificates(options: KubeletCertificatesOptions
     let waitMs = CHECK_MS;
     for (const one of wanted) {
       try {
-        await renew(options, one, signal);
+        const why = await renew(options, one, signal);
+        if (why !== EXPIRED || one.usage !== 'client auth') continue;
+        // A request for a serving certificate that is made with the dead identity would never be approved.
+        waitMs = RELOAD_MS;
+        break;
       } catch (error) {
         if (!signal.aborted) log.warn('could not renew a certificate', { name: one.name, error });
         waitMs = AGAIN_MS;
@@ -82,7 +89,12 @@ export async function runKubeletCertificates(options: KubeletCertificatesOptions
   }
 }
 
-async function renew(options: KubeletCertificatesOptions, wanted: Wanted, signal: AbortSignal): Promise<void> {
+/** @returns why it was renewed; undefined when it was not due */
+async function renew(
+  options: KubeletCertificatesOptions,
+  wanted: Wanted,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const { client, files, nodeName, clock, log } = options;
   const pair = keyPair(files, wanted.name);
   const subject = { commonName: `system:node:${nodeName}`, organizations: ['system:nodes'] };
@@ -92,7 +104,7 @@ async function renew(options: KubeletCertificatesOptions, wanted: Wanted, signal
     caPem: (await readFileIfThere(join(files.pki, 'ca.crt'))) ?? '',
   };
   const why = whyRenew({ subject, altNames: wanted.altNames }, found, clock.nowMs());
-  if (why === undefined) return;
+  if (why === undefined) return undefined;
   const keyPem = await createKey();
   const certPem = await requestCertificate(
     client,
@@ -106,7 +118,7 @@ async function renew(options: KubeletCertificatesOptions, wanted: Wanted, signal
     },
     signal,
   );
-  await writeFileAtomic(pair.key, keyPem);
-  await writeFileAtomic(pair.cert, certPem, 0o644);
+  await writeKeyPair(files, wanted.name, { keyPem, certPem });
   log.info('renewed a certificate', { name: wanted.name, why });
+  return why;
 }

@@ -118,7 +118,7 @@ function tokenSecretName(id: string): string {
  * Not encrypted once more with the token, as others do: the token lies next to it in the same store, and who reads the
  * store holds the cluster either way. What guards it is RBAC: only CONTROL_GROUP and administrators may read it.
  */
-function controlKeysSecret(keys: ControlKeys): Secret {
+export function controlKeysSecret(keys: ControlKeys): Secret {
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -134,7 +134,7 @@ export function controlKeysOf(secret: Secret): ControlKeys {
   const { cluster, store, frontProxy, serviceAccountKey } = keys;
   if (cluster === undefined || store === undefined || frontProxy === undefined || serviceAccountKey === undefined)
     throw new Error(`Secret ${CONTROL_KEYS.namespace}/${CONTROL_KEYS.name} is not whole`);
-  return { cluster, store, frontProxy, serviceAccountKey };
+  return { ...keys, cluster, store, frontProxy, serviceAccountKey };
 }
 
 /** Copies of volumes are kept by other boards until the owner names a better place. Without the password they are lost. */
@@ -185,7 +185,7 @@ function clusterInfo(config: BoardConfig, caPem: string): ConfigMap {
 }
 
 /** What extension API servers read to trust the front proxy and clients. */
-function authenticationConfig(keys: ControlKeys): ConfigMap {
+export function authenticationConfig(keys: ControlKeys): ConfigMap {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',

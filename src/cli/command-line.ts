@@ -21,6 +21,7 @@ import { registerNotifyCommand } from './notify-command.ts';
 import { registerReconnectCommand } from './reconnect-command.ts';
 import { registerRemoveCommands } from './remove-commands.ts';
 import { registerCompletionCommand } from './completion-command.ts';
+import { registerKeysCommands } from './keys-commands.ts';
 import { registerLogsCommands } from './logs-commands.ts';
 import { registerPowerCommands } from './power-commands.ts';
 import { registerUpgradeCommand } from './upgrade-command.ts';
@@ -56,6 +57,7 @@ export function commandLine(): Command {
   registerBackupCommands(program);
   registerRemoveCommands(program);
   registerNotifyCommand(program);
+  registerKeysCommands(program);
   registerEncryptionCommands(program);
   registerHomeAuthorityCommands(program);
   registerDrainCommands(program);

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import { type KeyRing, ringCipher, ringSecrets, withNewKey } from '../apiserver/encryption/key-ring.ts';
 import type { Provider } from '../apiserver/encryption/provider.ts';
 import { readRing, RingCodec } from '../apiserver/encryption/ring-codec.ts';
 import { finishRewriting, writeRing } from '../apiserver/encryption/run-encryption.ts';
+import { ringKeyFile } from '../bootstrap/authorities.ts';
 import { boardFiles } from '../bootstrap/board-files.ts';
 import { storeClientTls } from '../bootstrap/join.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
@@ -49,7 +49,7 @@ interface OpenRing {
 
 async function withRing(run: (open: OpenRing) => Promise<void>): Promise<void> {
   const files = boardFiles();
-  const cipher = ringCipher(await readFile(join(files.pki, 'ca.key'), 'utf8'));
+  const cipher = ringCipher(await readFile(ringKeyFile(files), 'utf8'));
   const client = new EtcdClient({ endpoints: [LOCAL_STORE], tls: () => storeClientTls(files) });
   try {
     await run({ client, cipher, ...(await readRing(client, new AbortController().signal)) });

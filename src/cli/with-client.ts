@@ -40,9 +40,13 @@ export async function withCluster<T>(
   run: (client: HttpApiClient, config: ClientConfig) => Promise<T>,
 ): Promise<T> {
   const found = await findCluster(flags);
-  // A control board keeps its own keys alive.
-  const config = found.files.includes(keyPair(boardFiles(), 'admin').cert) ? found : await keepKubeconfig(found);
+  const config = isBoardsOwn(found) ? found : await keepKubeconfig(found);
   return withConfig(config, command, async (client) => run(client, config));
+}
+
+/** Whether these are a control board's own keys, which its server keeps alive. */
+export function isBoardsOwn({ files }: ClientConfig): boolean {
+  return files.includes(keyPair(boardFiles(), 'admin').cert);
 }
 
 /**

@@ -51,6 +51,23 @@ export async function createAuthority(
   return { certPem: pem(certificate.toString('pem')), keyPem: await exportKey(keys.privateKey) };
 }
 
+/** The authority's certificate once more, issued by `signer`. */
+export async function crossSign(certPem: string, signer: Authority): Promise<string> {
+  const [own, issuer] = [new x509.X509Certificate(certPem), new x509.X509Certificate(signer.certPem)];
+  const certificate = await x509.X509CertificateGenerator.create({
+    serialNumber: serial(),
+    subject: own.subjectName,
+    issuer: issuer.subjectName,
+    notBefore: own.notBefore,
+    notAfter: own.notAfter,
+    signingAlgorithm: ALGORITHM,
+    publicKey: await own.publicKey.export(),
+    signingKey: await importPrivate(signer.keyPem),
+    extensions: [...own.extensions, await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey)],
+  });
+  return pem(certificate.toString('pem'));
+}
+
 /** A signing request, PEM, for the key. */
 export async function createSigningRequest(keyPem: string, subject: Subject, altNames: AltNames = []): Promise<string> {
   const request = await x509.Pkcs10CertificateRequestGenerator.create({

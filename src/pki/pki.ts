@@ -14,6 +14,7 @@ export interface Subject {
 export type AltNames = readonly string[];
 
 export interface Authority {
+  /** Its certificate; during a rotation, another authority's that is trusted too may follow. */
   readonly certPem: string;
   readonly keyPem: string;
 }
@@ -79,6 +80,16 @@ export interface IssueOptions extends SignOptions {
 /** Makes a key and a certificate for it in one go, where the authority's key is on the same board. */
 export async function issue(options: IssueOptions): Promise<{ certPem: string; keyPem: string }> {
   return (await maker()).issue(options);
+}
+
+/** An authority's key and name in a certificate of another authority: who trusts only that one accepts its leaves too. */
+export async function crossSign(certPem: string, signer: Authority): Promise<string> {
+  return (await maker()).crossSign(certPem, signer);
+}
+
+/** The certificates of a chain or a bundle, each a PEM. */
+export function certificatesIn(pem: string): readonly string[] {
+  return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((one) => `${one}\n`);
 }
 
 /** Loaded when something is to be made, which most starts of most parts never do. */

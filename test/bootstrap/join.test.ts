@@ -9,8 +9,10 @@ import { checkBoardConfig } from '../../src/bootstrap/board-config.ts';
 import { boardFiles, keyPair } from '../../src/bootstrap/board-files.ts';
 import { writeKnownServers } from '../../src/bootstrap/discovery.ts';
 import { runJoin } from '../../src/bootstrap/join.ts';
+import { nextKeysFile } from '../../src/bootstrap/next-keys.ts';
 import { createToken, formatToken } from '../../src/bootstrap/token.ts';
 import { certificateSigningRequests } from '../../src/client/resources.ts';
+import { writeFileAtomic } from '../../src/host/file.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { belongsTogether, issue, publicKeyHash, signRequest } from '../../src/pki/pki.ts';
 import { FakeApiClient } from '../fake/api-client.ts';
@@ -65,3 +67,27 @@ void t.test('runJoin() takes a worker to the cluster of its token, also from one
     t.ok(belongsTogether(cert, key, keys.cluster.certPem));
   }
 });
+
+void t.test(
+  'runJoin() lets a worker without a token start: dead certificate, half-written pair, new authority',
+  async (t) => {
+    const files = boardFiles(t.testdir({}));
+    const [old, next] = [await createControlKeys(Date.now()), await createControlKeys(Date.now())];
+    const subject = { commonName: 'system:node:w1', organizations: ['system:nodes'] };
+    const dead = await issue({
+      authority: old.cluster,
+      subject,
+      usages: ['client'],
+      nowMs: Date.now() - 3 * DAY_MS,
+      lifetimeMs: DAY_MS,
+    });
+    const caPem = next.cluster.certPem + old.cluster.certPem;
+    await writeFileAtomic(join(files.pki, 'next-kubelet-client.json'), JSON.stringify(dead));
+    await writeFileAtomic(nextKeysFile(files), JSON.stringify({ caPem }));
+    const { config } = checkBoardConfig({ name: 'w1', role: 'worker' }, 'w1');
+    if (config === undefined) throw new Error('the configuration of this test is wrong');
+    await runJoin({ config, files, openClient: () => signingClient(old), log: silentLog }, AbortSignal.timeout(30_000));
+    const paths = [join(files.pki, 'ca.crt'), ...Object.values(keyPair(files, 'kubelet-client'))];
+    t.same(await Promise.all(paths.map(async (path) => readFile(path, 'utf8'))), [caPem, dead.certPem, dead.keyPem]);
+  },
+);

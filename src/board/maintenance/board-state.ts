@@ -10,11 +10,11 @@ import type { BoardState } from '../../shelf/lifecycle/board-link.ts';
 import { httpsRequest } from '../../wire/http.ts';
 import { LOCAL_API, STORE_STATUS_URL } from '../board.ts';
 import { freeBytes, linkedFolder, readInstalled, releaseFolders } from './installed-releases.ts';
+import { PARTS } from './restart-parts.ts';
 import type { MaintenanceOptions } from './run-maintenance.ts';
 import { configWithoutToken, readTrials, upgradeFolder } from './trial.ts';
 
 const ANSWER_MS = 8_000;
-const PARTS = { worker: ['join', 'agent'], control: ['join', 'store', 'server', 'agent'] } as const;
 
 /** The board's releases, settings and health. */
 export async function readBoardState(options: MaintenanceOptions): Promise<BoardState> {

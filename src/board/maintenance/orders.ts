@@ -14,6 +14,7 @@ import { UNPACK_MS } from '../../shelf/lifecycle/release.ts';
 import { readBoardState } from './board-state.ts';
 import { installRelease } from './install-release.ts';
 import { readUsage } from './read-usage.ts';
+import { readKeyState, takeKeys } from './keys.ts';
 import { promote } from './promote.ts';
 import { renewCaller } from './renew-caller.ts';
 import type { MaintenanceOptions } from './run-maintenance.ts';
@@ -65,6 +66,8 @@ const ORDERS: Readonly<Record<string, Order>> = {
     run: async (options, request) => beginSystemStep(options, await bodyOf(request)),
   },
   'POST /promote': { right: 'upgrade', run: async (options, request) => promote(options, await bodyOf(request)) },
+  'GET /keys': { right: 'upgrade', run: async (options) => JSON.stringify(await readKeyState(options)) },
+  'POST /keys': { right: 'upgrade', run: async (options, request) => takeKeys(options, await bodyOf(request)) },
   'POST /fix': { right: 'upgrade', run: async () => doctor(['--fix']) },
   'GET /doctor': { right: 'log', run: async () => doctor([]) },
   'GET /usage': { right: 'log', run: async ({ board }) => JSON.stringify(await readUsage(board.files.data)) },

@@ -8,6 +8,7 @@ import { exec } from '../../host/exec.ts';
 import { writeFileAtomic } from '../../host/file.ts';
 import { publicKeyHash } from '../../pki/pki.ts';
 import { boardConfigText, readBoardSettings } from '../../settings/board-settings.ts';
+import { restartParts } from './restart-parts.ts';
 import type { MaintenanceOptions } from './run-maintenance.ts';
 import { readTrials } from './trial.ts';
 
@@ -38,11 +39,5 @@ export async function promote(
   ]);
   await exec(['sync', '--file-system', join(place.root, 'etc/systemd/system')]);
   await writeFileAtomic(files.config, text);
-  const restart = [
-    'systemctl',
-    'restart',
-    '--no-block',
-    ...['join', 'store', 'server', 'agent'].map((part) => `bramble-${part}`),
-  ];
-  await exec(['systemd-run', '--quiet', '--collect', '--on-active=2', '--timer-property=AccuracySec=1s', ...restart]);
+  await restartParts('control');
 }

@@ -151,7 +151,7 @@ function planBoard(
 function roleAdvice(name: string, role: string): string {
   return role === 'worker'
     ? `${name} is a worker: bramble board promote ${name}`
-    : `${name} is a control board, and needs a new card to change its role`;
+    : `${name} needs a new card to change its role`;
 }
 
 function differenceOf(

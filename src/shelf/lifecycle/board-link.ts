@@ -1,3 +1,4 @@
+import type { NextKeys } from '../../bootstrap/next-keys.ts';
 import type { ReleaseFacts, ReleaseFile } from './release.ts';
 
 /** Where each board's agent takes orders from the owner's machine (board/maintenance/). */
@@ -73,6 +74,16 @@ export interface SystemState {
   readonly settings?: Readonly<Record<string, unknown>>;
 }
 
+/** Where a board stands in a rotation of keys. */
+export interface KeyState {
+  /** Hashes of the cluster's authorities that it trusts, the one that signs first. */
+  readonly trusts: readonly string[];
+  /** Whether other keys wait for its parts to start again. */
+  readonly isWaiting: boolean;
+  /** Whether the first authority has signed its kubelet's certificates. */
+  readonly isRenewed: boolean;
+}
+
 /** The orders that a board takes. Each throws an Error that names the board. */
 export interface BoardLink {
   readonly name: string;
@@ -97,5 +108,8 @@ export interface BoardLink {
   beginSystem(order: SystemOrder): Promise<void>;
   /** Makes a worker a control board. @param token one for control boards */
   promote(token: string): Promise<void>;
+  keys(): Promise<KeyState>;
+  /** Restarts the board's parts with these keys. */
+  takeKeys(next: NextKeys): Promise<void>;
   power(action: 'reboot' | 'poweroff'): Promise<void>;
 }

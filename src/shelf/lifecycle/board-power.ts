@@ -110,13 +110,13 @@ async function switchOff(boards: readonly BoardLink[], options: PowerOptions): P
   );
 }
 
-async function stateOf(board: BoardLink): Promise<BoardState | undefined> {
+async function stateOf(board: Pick<BoardLink, 'state'>): Promise<BoardState | undefined> {
   return board.state().catch(() => undefined);
 }
 
 /** Waits for a state, which is undefined while the board does not answer. @returns false when the time is up */
 export async function untilState(
-  board: BoardLink,
+  board: Pick<BoardLink, 'state'>,
   isSo: (state: BoardState | undefined) => boolean,
   { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<boolean> {

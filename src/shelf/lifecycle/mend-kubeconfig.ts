@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path';
 import { errorText } from '../../api/error-text.ts';
 import { readControlKeys } from '../../bootstrap/authorities.ts';
 import { LIFETIME_MS } from '../../bootstrap/board-certificates.ts';
-import { boardFiles } from '../../bootstrap/board-files.ts';
+import { type BoardFiles, boardFiles } from '../../bootstrap/board-files.ts';
 import { dayOf } from '../../bootstrap/discovery.ts';
 import type { ClientConfig } from '../../client/credentials.ts';
 import { writeFileAtomic } from '../../host/file.ts';
 import { isInOwnNetwork } from '../../host/own-address.ts';
-import { belongsTogether, createSigningRequest, readCertificate, signRequest } from '../../pki/pki.ts';
+import { type Authority, belongsTogether, createSigningRequest, readCertificate, signRequest } from '../../pki/pki.ts';
 import { probeTcp } from '../../wire/tcp-probe.ts';
 import type { BoardLink } from './board-link.ts';
 
@@ -51,12 +51,28 @@ export async function renewCertificate(
   const request = await createSigningRequest(key, subject);
   const fresh =
     nowMs < notAfterMs ? await signOnBoard(await openBoards(), request) : await signHere(config, request, nowMs);
-  const base64 = (text: string): string => Buffer.from(text).toString('base64');
-  await replaceText(config, [
-    [base64(cert), base64(fresh)],
-    [cert, fresh],
-  ]);
+  await replacePem(config, cert, fresh);
   return dayOf(readCertificate(fresh).notAfterMs);
+}
+
+/** Has the kubeconfig trust these authorities, and gives it a certificate of the first. */
+export async function trustAuthorities(config: ClientConfig, authority: Authority, nowMs: number): Promise<void> {
+  const { ca = '', cert = '', key = '' } = await config.load();
+  if (ca !== authority.certPem) await replacePem(config, ca, authority.certPem);
+  if (belongsTogether(cert, key, authority.certPem)) return;
+  const { subject, notBeforeMs, notAfterMs } = readCertificate(cert);
+  const options = {
+    authority,
+    usages: ['client' as const],
+    nowMs,
+    lifetimeMs: Math.min(notAfterMs - notBeforeMs, LIFETIME_MS),
+  };
+  await replacePem(config, cert, await signRequest(await createSigningRequest(key, subject), options));
+}
+
+/** Where `bramble flash` may have left the cluster's keys: beside the kubeconfig, or in the current folder. */
+export function cardKeyFolders({ files }: ClientConfig): readonly BoardFiles[] {
+  return [...files.map(dirname), '.'].map((folder) => boardFiles(join(folder, 'bramble-keys')));
 }
 
 async function signOnBoard(boards: readonly BoardLink[], request: string): Promise<string> {
@@ -73,8 +89,8 @@ async function signOnBoard(boards: readonly BoardLink[], request: string): Promi
 
 async function signHere(config: ClientConfig, request: string, nowMs: number): Promise<string> {
   const { cert = '', key = '' } = await config.load();
-  for (const folder of [...config.files.map(dirname), '.']) {
-    const authority = (await readControlKeys(boardFiles(join(folder, 'bramble-keys'))))?.cluster;
+  for (const files of cardKeyFolders(config)) {
+    const authority = (await readControlKeys(files))?.cluster;
     if (authority !== undefined && belongsTogether(cert, key, authority.certPem))
       return signRequest(request, { authority, usages: ['client'], nowMs, lifetimeMs: LIFETIME_MS });
   }
@@ -82,6 +98,14 @@ async function signHere(config: ClientConfig, request: string, nowMs: number): P
     `its certificate ended on ${dayOf(readCertificate(cert).notAfterMs)}: run this in the folder with bramble-keys, ` +
       'or get another kubeconfig by `sudo bramble kubeconfig` on a control board',
   );
+}
+
+/** A kubeconfig has a PEM in base64, or names its file. */
+async function replacePem(config: ClientConfig, from: string, to: string): Promise<void> {
+  await replaceText(config, [
+    [btoa(from), btoa(to)],
+    [from, to],
+  ]);
 }
 
 /** Replaces the first of these texts that one of the kubeconfig's files has. */

@@ -9,6 +9,14 @@ import { httpsRequest } from '../../wire/http.ts';
 import type { BoardUsage, UsageLink } from '../bench/board-usage.ts';
 import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER } from './board-link.ts';
 import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER, type SystemState } from './board-link.ts';
+import {
+  type BoardLink,
+  type BoardState,
+  type KeyState,
+  MAINTENANCE_PORT,
+  SIGNATURE_HEADER,
+  type SystemState,
+} from './board-link.ts';
 import { type ReleaseFile, UNPACK_MS } from './release.ts';
 
 /** Where a board listens. Its certificate must be for `name`. */
@@ -80,6 +88,8 @@ export function linkTo(board: BoardAddress, identity: ClientIdentity): BoardLink
     system: async () => JSON.parse(await ask({ method: 'GET', path: '/system', timeoutMs: STATE_MS })) as SystemState,
     beginSystem: async (step) => order('/system', step),
     promote: async (token) => order('/promote', { token }),
+    keys: async () => JSON.parse(await ask({ method: 'GET', path: '/keys', timeoutMs: STATE_MS })) as KeyState,
+    takeKeys: async (next) => order('/keys', next),
     power: async (action) => order('/power', { action }),
   };
 }

@@ -1,7 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { writeControlKeys } from '../../../src/bootstrap/authorities.ts';
+import { loadBoardConfig } from '../../../src/bootstrap/board-config.ts';
+import { boardFiles } from '../../../src/bootstrap/board-files.ts';
+import { createToken, formatToken } from '../../../src/bootstrap/token.ts';
+import { createKey, createSigningRequest, publicKeyHash, readCertificate } from '../../../src/pki/pki.ts';
 import { readRelease, releaseFolder } from '../../../src/shelf/lifecycle/release.ts';
 import { FIRST, makeRelease, startTestBoard, TOKEN } from './test-board.ts';
 
@@ -106,5 +111,63 @@ void t.test(
     const later = await signed(makeRelease(folder, '0.6.0'), owner);
     await admin.upload(later);
     t.same(readdirSync(join(root, 'opt')), ['bramble', FIRST, releaseFolder(later.sha256)], 'two releases at most');
+  },
+);
+
+void t.test(
+  'a trial that loses power before any of its renames or flushes leaves old or new whole',
+  LONG,
+  async (t) => {
+    const board = await startTestBoard(t);
+    const { admin, root } = board;
+    const release = await readRelease(makeRelease(folder, '0.7.0'));
+    await admin.upload(release);
+    // Ends the script at the call that `plug` counts down to.
+    const counting = `#!/bin/sh
+read -r left <${root}/plug; echo $((left - 1)) >${root}/plug; [ "$left" != 0 ] || exit 9
+[ "\${0##*/}" = sync ] || exec /bin/mv "$@"`;
+    for (const name of ['mv', 'sync']) writeFileSync(join(root, 'bin', name), counting, { mode: 0o755 });
+    const runs = (): string =>
+      `${readlinkSync(join(root, 'opt/bramble'))} ${readFileSync(join(root, 'etc/bramble/config.yaml'), 'utf8')}`;
+    const change = { folder: releaseFolder(release.sha256), config: 'name: w1\nrole: worker\npage: false\n' };
+    const [old, fresh] = [runs(), `${join(root, 'opt', change.folder)} ${change.config}token: "${TOKEN}"\n`];
+    let step = 0;
+    for (; runs() === old; step += 1) {
+      writeFileSync(join(root, 'plug'), `${step}\n`);
+      await admin
+        .begin({ ...change, id: 'a', seconds: 60 })
+        .then(() => board.trial('switch'))
+        .then(async () => admin.confirm('a', true))
+        .catch(() => undefined);
+      writeFileSync(join(root, 'plug'), '-1\n');
+      board.trial('boot');
+    }
+    t.same([runs(), step > 8], [fresh, true]);
+  },
+);
+
+void t.test(
+  "a control board renews the caller's own certificate alone; a worker is promoted by its cluster's token",
+  LONG,
+  async (t) => {
+    const { admin, root, authority } = await startTestBoard(t);
+    const files = boardFiles(root);
+    const request = async (commonName: string) =>
+      createSigningRequest(await createKey(), { commonName, organizations: ['system:masters'] });
+    await t.rejects(admin.renew(await request('admin')), /only a control board/);
+    const keys = { cluster: authority, store: authority, frontProxy: authority, serviceAccountKey: await createKey() };
+    await writeControlKeys(files, keys);
+    await t.rejects(admin.renew(await request('ann')), /the caller's own user/);
+    await t.rejects(admin.renew('text'), /no signing request/);
+    t.ok(
+      readCertificate(await admin.renew(await request('admin'))).notAfterMs < Date.now() + 7_200_000,
+      'for no longer than the one shown',
+    );
+
+    await t.rejects(admin.promote(TOKEN), /no token of this cluster/);
+    const token = createToken(publicKeyHash(authority.certPem));
+    await admin.promote(formatToken(token));
+    const { role, taints, token: kept } = await loadBoardConfig(files.config);
+    t.same([role, taints, kept], ['control', [], token]);
   },
 );

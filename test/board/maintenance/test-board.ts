@@ -11,7 +11,7 @@ import { loadBoardConfig } from '../../../src/bootstrap/board-config.ts';
 import { boardFiles } from '../../../src/bootstrap/board-files.ts';
 import { createToken, formatToken } from '../../../src/bootstrap/token.ts';
 import type { ApiClient } from '../../../src/client/api-client.ts';
-import { createAuthority, issue } from '../../../src/pki/pki.ts';
+import { type Authority, createAuthority, issue } from '../../../src/pki/pki.ts';
 import { silentLog } from '../../../src/process/log.ts';
 import type { BoardLink } from '../../../src/shelf/lifecycle/board-link.ts';
 import { linkTo } from '../../../src/shelf/lifecycle/open-boards.ts';
@@ -21,6 +21,7 @@ import { createFakeApiClient } from '../../fake/api-client.ts';
 export interface TestBoard {
   readonly root: string;
   readonly admin: BoardLink;
+  readonly authority: Authority;
   /** A link with a certificate of this user. RBAC lets `reader` get nodes/log, and nobody else anything. */
   linkAs(user: string, authority?: 'own' | 'foreign'): Promise<BoardLink>;
   /** Runs a step of the board's trial.sh, as its timer or the next start would. */
@@ -109,7 +110,7 @@ export async function startTestBoard(t: Test, settings = ''): Promise<TestBoard>
   const script = join(files.data, 'upgrade/trial.sh');
   const trial = (...words: string[]): void =>
     void execFileSync('sh', [script, ...words], { env: { ...process.env, BRAMBLE_ROOT: root } });
-  return { root, admin, linkAs, trial };
+  return { root, admin, authority: authorities.own, linkAs, trial };
 }
 
 function reviewingClient(): ApiClient {

@@ -63,6 +63,12 @@ void t.test('approvalPermission() tells a renewal from a first request', (t) => 
   const spec = (username: string) => ({ signerName: KUBELET_CLIENT, username });
   t.equal(approvalPermission(spec('system:node:w1'), NODE)?.subresource, 'selfnodeclient');
   t.equal(approvalPermission(spec('system:bootstrap:abcdef'), NODE)?.subresource, 'nodeclient');
+  t.equal(approvalPermission(spec('system:bramble:expired:w1'), NODE)?.subresource, 'nodeclient');
+  t.equal(
+    approvalPermission(spec('system:bramble:expired:w2'), NODE),
+    undefined,
+    'a dead certificate is for its own name',
+  );
   t.equal(approvalPermission({ signerName: API_CLIENT, username: 'ann' }, NODE), undefined);
   t.end();
 });

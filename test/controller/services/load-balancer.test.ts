@@ -85,3 +85,26 @@ void t.test("a Service is warned of external addresses and names that are anothe
     "w2.local is not announced to the home: it is the name of a board or of the cluster's page",
   ]);
 });
+
+void t.test('after a new router, pool and addresses keep their host numbers', async (t) => {
+  const networks = { present: '192.168.1.0/24', former: [] as string[] };
+  const cluster = startCluster(t, [
+    createLoadBalancerController({ whoHas: async () => undefined, apiNames: new Set(), networks }),
+  ]);
+  const { client } = cluster;
+  client.onRequest = () => ({ items: [] });
+  const metadata = { namespace: 'kube-system', name: 'bramble-network' };
+  const data = { loadBalancerAddresses: '192.168.1.200-192.168.1.209' };
+  await client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+  for (const [name, loadBalancerIP] of Object.entries({ any: '', fixed: '192.168.1.53', routed: '172.16.0.1' }))
+    await client.create(services, { ...door(name), spec: { ...door(name).spec, loadBalancerIP } });
+  const addresses = async (): Promise<string> => {
+    await cluster.settle();
+    return (await client.list(services)).items.map(({ status }) => status?.loadBalancer?.ingress?.[0]?.ip).join();
+  };
+  const before = await addresses();
+  t.match(before, /^192\.168\.1\.20\d,192\.168\.1\.53,172\.16\.0\.1$/);
+  Object.assign(networks, { present: '10.0.4.0/22', former: ['192.168.1.0/24'] });
+  await client.patch(configMaps, metadata, { type: 'merge', body: { data: { formerNetworks: '192.168.1.0/24' } } });
+  t.equal(await addresses(), before.replaceAll('192.168.1.', '10.0.4.'));
+});

@@ -1,12 +1,14 @@
-/** Updates and settings of the boards' system, from a repository of the test's own, and more control boards. */
+/** Updates and settings of the boards' system, from a repository of the test's own; new keys; more control boards. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../harness.ts';
 import {
   ALL,
   bramble,
   folder,
+  IN_LIFE,
+  untilMembers,
   rack,
   readData,
   readyNodes,
@@ -65,6 +67,41 @@ export const UPKEEP: Scenes = {
     );
     assert.equal((await rack.tryExec('w2', mirror)).code, 1);
     await Promise.all(ALL.map(async (name) => rack.exec(name, ['rm', '-r', APT_CONF, '/srv/apt'])));
+  },
+  async rotate() {
+    const sum = await writeData();
+    await rack.kubectl(['create', 'secret', 'generic', 'rotated', '--from-literal=a=1', ...IN_LIFE]);
+    const before = join(folder, 'old-kubeconfig');
+    await copyFile(rack.paths.kubeconfig, before);
+    const inPod = async (name: string): Promise<string> =>
+      rack.kubectl([
+        'exec',
+        'deployment/app',
+        ...IN_LIFE,
+        '--',
+        'cat',
+        `/var/run/secrets/kubernetes.io/serviceaccount/${name}`,
+      ]);
+    const [ca, token] = [join(folder, 'old-ca'), await inPod('token')];
+    await writeFile(ca, await inPod('ca.crt'));
+    // As a pod that has read the authority once, and reads its token anew.
+    const asPod = async (bearer: string): Promise<number> => {
+      const server = `--server=https://${rack.layout.apiAddress}:6443`;
+      const own = ['--kubeconfig=/dev/null', server, `--certificate-authority=${ca}`, `--token=${bearer}`];
+      return (await rack.tryKubectl([...own, 'get', '--raw', '/api'])).code;
+    };
+    const asBefore = async (): Promise<number> =>
+      (await rack.tryKubectl([`--kubeconfig=${before}`, 'get', 'nodes'])).code;
+    const containers = async (): Promise<string> =>
+      rack.kubectl(['get', 'pods', ...IN_LIFE, '-o', 'jsonpath={.items[*].status.containerStatuses[*].containerID}']);
+    const running = await containers();
+    await bramble('keys', 'rotate', '--yes');
+    assert.deepEqual([await asBefore(), await asPod(token)], [0, 0]);
+    await bramble('keys', 'retire', '--yes');
+    assert.deepEqual([await asBefore(), await asPod(token), await asPod(await inPod('token'))], [1, 1, 0]);
+    assert.equal(await rack.kubectl(['get', 'secret', 'rotated', ...IN_LIFE, '-o', 'jsonpath={.data.a}']), btoa('1'));
+    assert.deepEqual([await containers(), await readData()], [running, sum]);
+    await untilMembers();
   },
   async grow() {
     const sum = await writeData();

@@ -66,3 +66,13 @@ void t.test("ranges, roles and another cluster's file are refused", async (t) =>
     await t.rejects(applySettings(client, await planSettings(client, shelf.boards, file), shelf.options), why);
   t.same(shelf.orders, []);
 });
+
+void t.test("settings of the system go to the boards where the playbook's record differs", async (t) => {
+  const { client, shelf } = await cluster();
+  const boards = { ...BOARDS, w1: { ...BOARDS.w1, swapOff: false } };
+  const file: ShelfFile = { acmeEmail: 'ann@example.org', watchdogSeconds: 30, boards };
+  const plan = await planSettings(client, shelf.boards, file);
+  t.same(plan.differences, [{ board: 'w1', setting: 'swapOff', from: 'true', to: 'false' }]);
+  await applySettings(client, plan, shelf.options);
+  t.same([shelf.orders, (await planSettings(client, shelf.boards, file)).differences], [['settings w1'], []]);
+});

@@ -1,14 +1,19 @@
+import type { NextKeys } from '../../../src/bootstrap/next-keys.ts';
+import { nodes } from '../../../src/client/resources.ts';
+import { certificatesIn, publicKeyHash } from '../../../src/pki/pki.ts';
 import type { Clock } from '../../../src/process/clock.ts';
 import type {
   BoardLink,
   BoardState,
   InstalledRelease,
+  KeyState,
   SystemOrder,
   SystemState,
   Trial,
 } from '../../../src/shelf/lifecycle/board-link.ts';
 import { releaseFolder } from '../../../src/shelf/lifecycle/release.ts';
 import type { UpgradeOptions } from '../../../src/shelf/lifecycle/upgrade.ts';
+import { createFakeApiClient, type FakeApiClient } from '../../fake/api-client.ts';
 
 export const OLD = 'bramble-old';
 export const FORMATS = { writes: 3, reads: [2, 3] };
@@ -33,6 +38,7 @@ export class ModelShelf {
       monotonicMs: () => this.nowMs,
       sleepMs: async (ms) => {
         this.nowMs += ms;
+        this.onTime(this.nowMs);
         this.downMax = Math.max(this.downMax, this.boards.filter((board) => board.isDown()).length);
         if (this.nowMs >= this.endsAtMs) await new Promise(() => this.onInterrupted());
       },
@@ -45,6 +51,7 @@ export class ModelShelf {
   }
 
   onInterrupted = (): void => undefined;
+  onTime = (_nowMs: number): unknown => undefined;
 
   board(name: string): ModelBoard {
     return this.boards.find((board) => board.name === name) as ModelBoard;
@@ -54,6 +61,21 @@ export class ModelShelf {
   folders(): string[] {
     return this.boards.map((board) => board.runs.folder);
   }
+}
+
+/** An API with a Ready Node for each board, and control boards that answer for the store's members. */
+export function modelCluster(names: readonly string[]): { client: FakeApiClient; members: Set<string> } {
+  const [client, members] = [createFakeApiClient(), new Set(names.filter((name) => name.startsWith('c')))];
+  for (const name of names) {
+    const labels: Record<string, string> = members.has(name) ? { 'node-role.kubernetes.io/control-plane': '' } : {};
+    const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+    client.seed(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status });
+  }
+  client.onRequest = (_method, path, body) => {
+    if (path.endsWith('/remove-member')) members.delete((body as { board: string }).board);
+    return { value: Array.from(members, (name) => ({ name, isLearner: false, isAlive: true })) };
+  };
+  return { client, members };
 }
 
 class ModelBoard implements BoardLink {
@@ -76,6 +98,7 @@ class ModelBoard implements BoardLink {
       pauseImage: 'registry.k8s.io/pause:3.10',
     },
   };
+  given: NextKeys = { caPem: '' };
   #busyUntilMs = 0;
   readonly #shelf: ModelShelf;
   readonly #folders = [OLD];
@@ -179,6 +202,16 @@ class ModelBoard implements BoardLink {
     this.os = { ...this.os, needsRestart: false };
     [this.#startMs, this.#busyUntilMs] = [this.#shelf.nowMs, 0];
     this.#goBack('the board lost power', this.#shelf.nowMs);
+  }
+
+  async keys(): Promise<KeyState> {
+    if (this.isDown()) throw new Error(`${this.name} does not answer`);
+    return { trusts: certificatesIn(this.given.caPem).map(publicKeyHash), isWaiting: false, isRenewed: true };
+  }
+
+  async takeKeys(next: NextKeys): Promise<void> {
+    this.#shelf.orders.push(`keys ${this.name}`);
+    [this.given, this.#startMs] = [next, this.#shelf.nowMs];
   }
 
   promote = async (): Promise<void> => void this.#shelf.orders.push(`promote ${this.name}`);

@@ -11,13 +11,14 @@ import { encodeFrame } from '../../../src/wire/grpc/grpc-frame.ts';
 import { messageProtocol, MessageStream } from '../../../src/store/peer/message-stream.ts';
 import { PEER, peerMessages, toWire } from '../../../src/store/peer/peer-api.ts';
 import { PeerLink } from '../../../src/store/peer/peer-link.ts';
+import { roamingTo } from '../../../src/store/peer/roaming.ts';
 import type { PeerMessages } from '../../../src/store/peer/peer-api.ts';
 
 interface Teardown {
   teardown(run: () => unknown): void;
 }
 
-async function makeTls() {
+async function makeTls(altNames = ['127.0.0.1']) {
   const nowMs = Date.now();
   const authority = await createAuthority('ca', nowMs);
   const leaf = async (commonName: string) => {
@@ -29,7 +30,7 @@ async function makeTls() {
       nowMs,
       lifetimeMs: 86_400_000,
       subject,
-      altNames: ['127.0.0.1'],
+      altNames,
     });
     return { cert: certPem, key: keyPem };
   };
@@ -221,4 +222,46 @@ void t.test('MessageStream ends by itself when its pings stay without answer', {
   await until(() => told.includes('end'));
   t.same(told, ['open', 'end']);
   t.equal(pings, 2);
+});
+
+void t.test('a link finds its member where it was heard of, and takes no other member for it', async (t) => {
+  const { ca, leaf } = await makeTls(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
+  const got: string[] = [];
+  let port = 0;
+  // c3 has the old address of c2.
+  for (const [name, host] of [
+    ['c3', '127.0.0.1'],
+    ['c2', '127.0.0.2'],
+    ['c9', '127.0.0.3'],
+  ] as const) {
+    const server = new GrpcServer({
+      methods: [
+        serveUnary(PEER.info, () => ({ clusterId: Number(name[1]), members: [], learners: [], knowsUsers: true })),
+      ],
+      tls: { ...(await leaf(name)), clientCa: ca },
+      other: messageProtocol(() => got.push(name) > 0),
+    });
+    port = await server.listen({ host, port });
+    t.teardown(() => server.close(0));
+  }
+  const [url, tls, heard] = [`https://127.0.0.1:${port}`, { ca, ...(await leaf('c1')) }, ['127.0.0.3', '127.0.0.2']];
+  const roaming = roamingTo(
+    url,
+    () => ({ own: 'c2', all: ['c1', 'c2', 'c3'] }),
+    () => heard.shift(),
+  );
+  const link = new PeerLink({
+    url,
+    clusterId: 1,
+    tls: () => tls,
+    roaming,
+    onUnreachable: () => undefined,
+    onLost: () => undefined,
+  });
+  t.teardown(() => link.close());
+  await until(() => {
+    link.send([createMessage({ type: 'MsgHeartbeat', to: 2, from: 1 })]);
+    return got.length > 0;
+  });
+  t.same([got[0], (await link.askInfo(20_000)).clusterId], ['c2', 2]);
 });
