@@ -1,6 +1,6 @@
 # Copy to bramble.yaml and write down your boards. docs/settings.md has all settings; `bramble apply` brings changes to the cluster.
 network: 192.168.1.0/24 # your home's: addresses outside it are refused
-router: 192.168.1.1
+# router: 192.168.1.1 # only in a network without DHCP: such cards cannot follow a new router
 # All addresses below must lie outside the range that your router gives out.
 api: 192.168.1.50 # kubectl speaks to this one, whichever board holds it
 loadBalancer: 192.168.1.200-192.168.1.219 # for Services that your home is to reach

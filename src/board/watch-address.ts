@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from '../process/clock.ts';
-import { findOwnAddress, isOwnAddress } from '../host/own-address.ts';
+import { findOwnAddress, isCurrentAddress } from '../host/own-address.ts';
 import { pauseInStep } from '../process/pause.ts';
 import type { Runnable } from '../process/run-together.ts';
 import type { Board } from './board.ts';
@@ -31,7 +31,7 @@ export function addressWatch({ address, config: { nodeAddress, interfaceName } }
 export async function watchAddress(options: WatchAddressOptions, signal: AbortSignal): Promise<void> {
   const { address, interfaceName, clock } = options;
   const find = options.find ?? (async () => (await findOwnAddress(interfaceName))?.address);
-  const isOwn = options.isOwn ?? isOwnAddress;
+  const isOwn = options.isOwn ?? isCurrentAddress;
   for (let seen: string | undefined; !signal.aborted;) {
     await pauseInStep(clock, CHECK_MS, signal);
     const now = signal.aborted || isOwn(address) ? undefined : await find();

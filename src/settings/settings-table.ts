@@ -306,7 +306,7 @@ export const SETTINGS = {
     scope: 'shelf',
     type: is.ADDRESS,
     about:
-      'Gateway and resolver of flashed boards that have an `address`. Without it they ask DHCP for both, and get a second address with them.',
+      'Gateway and resolver of flashed boards that have an `address`. Without it they ask DHCP for both, get a second address with them, and can follow a new router.',
   },
   founder: {
     scope: 'shelf',
