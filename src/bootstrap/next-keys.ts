@@ -27,9 +27,12 @@ export function nextKeysFile({ pki }: BoardFiles): string {
 
 /** Puts waiting keys in their place. No part may run meanwhile. */
 export async function takeNextKeys(files: BoardFiles): Promise<void> {
-  await finish<NextKeys>(files, nextKeysFile(files), async ({ caPem, keys }) =>
-    keys === undefined ? writeFileAtomic(join(files.pki, 'ca.crt'), caPem, 0o644) : writeControlKeys(files, keys),
-  );
+  await finish(files, nextKeysFile(files), async (text) => {
+    const { caPem, keys } = JSON.parse(text) as NextKeys;
+    await (keys === undefined
+      ? writeFileAtomic(join(files.pki, 'ca.crt'), caPem, 0o644)
+      : writeControlKeys(files, keys));
+  });
   await finishPair(files, 'kubelet-client');
 }
 
@@ -41,16 +44,17 @@ export async function writeKeyPair(files: BoardFiles, name: string, pair: Pair):
 
 async function finishPair(files: BoardFiles, name: string): Promise<void> {
   const { key, cert } = keyPair(files, name);
-  await finish<Pair>(files, join(files.pki, `next-${name}.json`), async ({ keyPem, certPem }) => {
+  await finish(files, join(files.pki, `next-${name}.json`), async (text) => {
+    const { keyPem, certPem } = JSON.parse(text) as Pair;
     await writeFileAtomic(key, keyPem);
     await writeFileAtomic(cert, certPem, 0o644);
   });
 }
 
-async function finish<T>(files: BoardFiles, path: string, write: (waiting: T) => Promise<void>): Promise<void> {
+async function finish(files: BoardFiles, path: string, write: (waiting: string) => Promise<void>): Promise<void> {
   const text = await readFileIfThere(path);
   if (text === undefined) return;
-  await write(JSON.parse(text) as T);
+  await write(text);
   await rm(path);
   await syncFolder(files.pki);
 }

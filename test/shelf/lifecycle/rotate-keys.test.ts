@@ -120,7 +120,7 @@ void t.test('a rotation that is interrupted after each board goes on, and no sta
   );
   t.same(
     [kept.toSorted(), fresh?.worker.caHash],
-    [[fresh?.control.id, fresh?.worker.id].toSorted(), publicKeyHash(caPem)],
+    [[fresh?.control.id ?? '', fresh?.worker.id ?? ''].toSorted(), publicKeyHash(caPem)],
   );
   t.not(fresh?.worker.id, tokens?.worker.id);
 });
