@@ -7,8 +7,6 @@ import type { ClientConfig, ClientIdentity } from '../../client/credentials.ts';
 import { nodes } from '../../client/resources.ts';
 import { httpsRequest } from '../../wire/http.ts';
 import type { BoardUsage, UsageLink } from '../bench/board-usage.ts';
-import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER } from './board-link.ts';
-import { type BoardLink, type BoardState, MAINTENANCE_PORT, SIGNATURE_HEADER, type SystemState } from './board-link.ts';
 import {
   type BoardLink,
   type BoardState,
