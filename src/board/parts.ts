@@ -63,6 +63,8 @@ export const PARTS: readonly Part[] = [
     description: "serve this board's copies of mirrored volumes",
     run: async () =>
       runPart('mirror', async (log, signal) => {
+        // As for the agent: this part's time goes to TLS and system calls.
+        setFlagsFromString('--no-opt');
         const [{ openBoard }, { runMirrorPart }] = await Promise.all([
           import('./board.ts'),
           import('./run-mirror-part.ts'),

@@ -7,6 +7,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { boardsWith } from '../../src/api/mirror-record.ts';
 import { exec } from '../../src/host/exec.ts';
@@ -21,6 +22,12 @@ const [workers, control] = [named('worker'), named('control')];
 const app = `life-${Date.now().toString(36)}`;
 const [claim, pod] = [`data-${app}-0`, `${app}-0`];
 const [ledger, second] = [new Ledger(), new Ledger()];
+
+/** The part gives memory back when it has been quiet for a while. */
+const TRIMMED_MS = 35_000;
+const MEMORY = `for pid in $(pgrep -f 'main.js mirror$|^qemu-storage-daemon'); do sed "s/^/$(cat /proc/$pid/comm) /" /proc/$pid/smaps_rollup; done |
+  awk '$2 ~ /^(Rss|Pss|Pss_Anon):/ { sum[$1 " " $2] += $3 } $2 == "Rss:" { count++ }
+    END { for (key in sum) printf "%s %.1f MiB, ", key, sum[key] / 1024; print count " processes" }'`;
 
 async function bramble(...argv: string[]): Promise<string> {
   const options = { env: { KUBECONFIG: rack.paths.kubeconfig }, timeoutMs: PATIENT.timeoutMs };
@@ -108,6 +115,20 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
     await bramble('claim', 'restore', `${claim}@${time}`);
     await restarting(async () => rack.kubectl(['scale', 'statefulset', app, '--replicas=1']));
     await untilMirrored(rack, app);
+  },
+  /** Prints the memory of the part and its daemons on both boards, with eight volumes. */
+  async eight() {
+    const spec = { accessModes: ['ReadWriteOnce'], storageClassName: 'mirrored', resources: { requests: { storage: '16Mi' } } };
+    const volumes = [...'abcdefg'].map((name) => ({ name, ephemeral: { volumeClaimTemplate: { spec } } }));
+    const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+    const container = { name: 'sleep', image: BUSYBOX_IMAGE, imagePullPolicy: 'Never', command: ['sleep', '1d'], volumeMounts };
+    const nodeSelector = { 'kubernetes.io/hostname': (await untilMirrored(rack, app)).writer };
+    const podSpec = { nodeSelector, terminationGracePeriodSeconds: 0, volumes, containers: [container] };
+    await rack.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: app }, spec: podSpec }));
+    await until('it runs', async () => (await field('pod', app, '.status.phase')) === 'Running', PATIENT);
+    await sleep(TRIMMED_MS);
+    for (const board of workers) console.log(`${board}: ${await rack.exec(board, ['sh', '-c', MEMORY])}`);
+    await rack.kubectl(['delete', 'pod', app, '--wait=false']);
   },
   async blackout() {
     const before = await untilMirrored(rack, app);

@@ -69,10 +69,10 @@ interface ShelfOptions {
   readonly addresses?: Readonly<Record<string, string>>;
 }
 
-/** As in systemd/bramble-mirror.service. */
-export const NODE_FLAGS = ['--expose-gc', '--max-semi-space-size=2', '--max-old-space-size=100'];
+/** As in systemd/bramble-mirror.service and src/board/parts.ts. */
+export const NODE_FLAGS = ['--expose-gc', '--max-semi-space-size=2', '--max-old-space-size=100', '--no-opt'];
 
-export const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_TRIM_THRESHOLD_: '4194304' };
+const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_TRIM_THRESHOLD_: '131072' };
 
 /** Patience for everything on this shelf. */
 export const WAIT = { timeoutMs: 90_000, everyMs: 100, signal: new AbortController().signal };
@@ -210,8 +210,8 @@ export async function startShelf(
       await made.get(board)?.restart();
     },
     plug(board) {
-      const argv = [...NODE_FLAGS, ...shelf.command(board)];
-      running.set(board, spawn(process.execPath, argv, { env, detached: true, stdio: ['ignore', 2, 2] }));
+      const argv = ['--pdeathsig=TERM', process.execPath, ...NODE_FLAGS, ...shelf.command(board)];
+      running.set(board, spawn('setpriv', argv, { env, detached: true, stdio: ['ignore', 2, 2] }));
     },
     async close() {
       await Promise.all(names.map(async (board) => shelf.pull(board)));
