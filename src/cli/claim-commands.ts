@@ -2,13 +2,14 @@ import type { Command } from 'commander';
 import type { ApiClient } from '../client/api-client.ts';
 import { acceptClaimLoss } from '../shelf/claims/accept-loss.ts';
 import { copyClaim, listClaimCopies } from '../shelf/claims/claim-copies.ts';
-import { type ClaimSummary, readClaimObjects, summarizeClaims } from '../shelf/claims/claim-list.ts';
+import { readClaimObjects, summarizeClaims } from '../shelf/claims/claim-list.ts';
 import { compareClaim } from '../shelf/claims/compare-claim.ts';
 import { convertClaim } from '../shelf/claims/convert-claim.ts';
 import { type DeletedClaim, listDeleted } from '../shelf/claims/deleted-claims.ts';
 import { freeClaim } from '../shelf/claims/free-claim.ts';
 import { moveClaim } from '../shelf/claims/move-claim.ts';
 import { restoreClaim } from '../shelf/claims/restore-claim.ts';
+import { claimTable } from './claim-table.ts';
 import { print } from './print.ts';
 import { createProgress } from './progress.ts';
 import { table } from './table.ts';
@@ -87,20 +88,6 @@ async function run(name: string, flags: Flags, act: Act): Promise<void> {
     return act(client, name.replace(KIND, ''), { ...flags, namespace, onlyNamespace: flags.namespace });
   });
   print(text);
-}
-
-function claimTable(summaries: readonly ClaimSummary[]): string {
-  const rows = summaries.map(({ namespace, name, boards, mirror, size, storageClass, schedule, lastCopy }) => [
-    namespace,
-    name,
-    mirror === undefined ? boards.join(',') || '-' : mirror.copies.join('; '),
-    size,
-    storageClass || '-',
-    schedule ?? '-',
-    lastCopy ?? 'never',
-    mirror?.outlivesPlug === true ? 'yes' : boards.length === 0 ? '-' : 'no',
-  ]);
-  return table(['NAMESPACE', 'CLAIM', 'BOARD', 'SIZE', 'CLASS', 'SCHEDULE', 'LAST COPY', 'OUTLIVES A PLUG'], rows);
 }
 
 function deletedRow({ namespace, name, size, board, time, trash }: DeletedClaim): string[] {

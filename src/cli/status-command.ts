@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { StatusError } from '../api/status.ts';
 import type { ClientConfig } from '../client/credentials.ts';
+import { summarizeClaims } from '../shelf/claims/claim-list.ts';
 import { readForecast, readShelf } from '../shelf/status/read-shelf.ts';
 import { shelfStatus } from '../shelf/status/shelf-status.ts';
 import { print, printableError } from './print.ts';
@@ -33,8 +34,8 @@ export function registerStatusCommand(program: Command): void {
             const forecast = await readForecast(client, shelf, flags.ifLost);
             return flags.json ? forecastJson(forecast) : forecastText(forecast);
           }
-          const status = shelfStatus(shelf);
-          return flags.json ? JSON.stringify(status, null, 2) : statusText(status);
+          const [status, claims] = [shelfStatus(shelf), summarizeClaims(shelf)];
+          return flags.json ? JSON.stringify({ ...status, claims }, null, 2) : statusText(status, claims);
         };
         return flags.watch ? watch(look, flags) : print(await look());
       }),

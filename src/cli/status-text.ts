@@ -1,14 +1,17 @@
+import type { ClaimSummary } from '../shelf/claims/claim-list.ts';
 import type { Forecast } from '../shelf/status/if-lost.ts';
 import type { BoardStatus, ShelfStatus } from '../shelf/status/shelf-status.ts';
+import { claimTable } from './claim-table.ts';
 import { printable } from './print.ts';
 import { table } from './table.ts';
 
 /** The text of `bramble status`. */
-export function statusText({ boards, addresses, problems }: ShelfStatus): string {
+export function statusText({ boards, addresses, problems }: ShelfStatus, claims: readonly ClaimSummary[] = []): string {
   const headings = ['BOARD', 'ROLE', 'ADDRESS', 'STATE', 'PODS', 'HEAT', 'WRITES/DAY', 'STORE', 'VERSION'];
   const parts = [table(headings, boards.map(boardRow))];
   const rows = addresses.map(({ address, use, board }) => [address, use, board ?? '-']);
   if (rows.length > 0) parts.push(table(['SHARED ADDRESS', 'USE', 'HELD BY'], rows));
+  if (claims.length > 0) parts.push(claimTable(claims));
   const lines = problems.map(({ about, text, next }) =>
     [`- ${about}: ${text}`, ...(next === '' ? [] : [`    ${next}`])].map(printable).join('\n'),
   );

@@ -2,7 +2,8 @@ import { errorText } from '../api/error-text.ts';
 import { boardsWith, type MirrorComparison } from '../api/mirror-record.ts';
 import { rfc3339 } from '../api/time.ts';
 import type { SeenVolume } from '../client/read-mirror.ts';
-import { compare, type Mend } from './compare.ts';
+import { PIECE_BYTES, type Range } from './block-set.ts';
+import { compare, type Mend, mendPiece } from './compare.ts';
 import type { MirrorContext, Tell } from './mirror-context.ts';
 import type { Writer } from './writer.ts';
 
@@ -77,8 +78,27 @@ export class Comparisons {
   }
 }
 
-/** For the Event `CopyMended`. */
-export function mendText(mend: Mend, mebibytes: number, { own, other }: { own: string; other: string }): string {
+/** Gives the function that writes pieces anew which the writer's disk could not read. The pod has had them from another copy. */
+export function readMender(writer: Writer, tell: Tell): (range: Range) => void {
+  const mending = new Set<number>();
+  return ({ offset, length }) => {
+    const [[other, pair] = []] = writer.pairs();
+    if (other === undefined || pair === undefined) return;
+    const boards = { own: writer.identity.board, other };
+    for (let at = offset - (offset % PIECE_BYTES); at < offset + length; at += PIECE_BYTES) {
+      if (mending.has(at)) continue;
+      mending.add(at);
+      void mendPiece(pair, at)
+        .then((mend) => mend && tell('Warning', 'CopyMended', mendText(mend, 1, boards)))
+        .catch((error: unknown) =>
+          writer.fail({ why: `the disk of this board fails: ${errorText(error)}`, isDisk: true }),
+        )
+        .finally(() => mending.delete(at));
+    }
+  };
+}
+
+function mendText(mend: Mend, mebibytes: number, { own, other }: { own: string; other: string }): string {
   if (mend === 'they differed')
     return `${mebibytes} MiB differed between ${own} and ${other} without a disk error: the copy on ${own} was kept. Check the app's data`;
   const [bad, good] = mend === 'ours was unreadable' ? [own, other] : [other, own];

@@ -1,21 +1,20 @@
 import type { Duplex } from 'node:stream';
 import { errorText } from '../api/error-text.ts';
 import { boardsWith, copyOn, type MirrorWriter } from '../api/mirror-record.ts';
-import { type CopyNote, isInDoubt, remove, settle, whyFenced } from '../api/mirror-rules.ts';
-import { isDeleting } from '../api/object-facts.ts';
-import type { ObjectReference, PersistentVolume } from '../api/objects.ts';
+import { type CopyNote, isInDoubt, whyFenced } from '../api/mirror-rules.ts';
+import type { ObjectReference } from '../api/objects.ts';
 import { sizeOf } from '../api/persistent-volume.ts';
 import { parseUnits } from '../api/quantity.ts';
 import { StatusError } from '../api/status.ts';
 import { Doorbell } from '../process/doorbell.ts';
 import { Turns } from '../process/turns.ts';
 import { Comparisons } from './comparisons.ts';
-import { ask, type MirrorContext, type Tell } from './mirror-context.ts';
+import { CopyFate, isDone } from './copy-fate.ts';
+import type { MirrorContext, Tell } from './mirror-context.ts';
 import { type Loan, type Look, OwnCopy } from './own-copy.ts';
 import { RecordStore, Refusal } from './record-store.ts';
 import { Repairs } from './repairs.ts';
 import type { Replica } from './replica.ts';
-import { putAway } from './trash.ts';
 import { VolumeHolds } from './volume-holds.ts';
 import { type VolumeUser, VolumeUsers } from './volume-users.ts';
 import type { Writer } from './writer.ts';
@@ -23,9 +22,6 @@ import type { Writer } from './writer.ts';
 /** Between two looks at a volume that is not as it should be. One that is, is looked at only when its record changes. */
 const AGAIN_MS = 3_000;
 const AT_REST_MS = 24 * 3_600_000;
-/** A disk may be mounted late, and its Node tells of another disk late too. */
-const MISSING_MS = 60_000;
-const NOTE_MS = 10_000;
 
 /** Looks after one volume on this board: mounts it for pods, lends it to other boards, repairs it, deletes it. */
 export class VolumeKeeper {
@@ -33,6 +29,7 @@ export class VolumeKeeper {
   readonly #name: string;
   readonly #store: RecordStore;
   readonly #copy: OwnCopy;
+  readonly #fate: CopyFate;
   readonly #users: VolumeUsers;
   readonly #repairs: Repairs;
   readonly #comparisons: Comparisons;
@@ -41,13 +38,13 @@ export class VolumeKeeper {
   readonly #turns = new Turns();
   readonly #bell = new Doorbell();
   #claim: ObjectReference | undefined;
-  #missingSinceMs: number | undefined;
 
   constructor(context: MirrorContext, name: string) {
     this.#context = context;
     this.#name = name;
     this.#store = new RecordStore(context, name);
     this.#copy = new OwnCopy(context, name, this.#store);
+    this.#fate = new CopyFate({ context, copy: this.#copy, store: this.#store, tell: this.#tell });
     this.#users = new VolumeUsers(context, name);
     this.#repairs = new Repairs(context, name, this.#tell);
     this.#comparisons = new Comparisons(context, this.#tell);
@@ -156,7 +153,7 @@ export class VolumeKeeper {
     const look = await this.#inTurn(async () => this.#tidy());
     if (look === undefined) return true;
     const { seen, note } = look;
-    if (isInDoubt(seen, note)) return this.#settle(look);
+    if (isInDoubt(seen, note)) return this.#fate.settle(look).then(() => false);
     const isFresh = copyOn(seen.record, this.#context.board)?.state === 'fresh' && note !== undefined;
     const mayRepair = isFresh && (seen.record.writer?.board ?? this.#context.board) === this.#context.board;
     const due = mayRepair ? await this.#repairs.due(seen.record) : [];
@@ -170,7 +167,7 @@ export class VolumeKeeper {
       this.ring();
     });
     const isWhole = boardsWith(seen.record, 'stale', 'partial').length === 0;
-    return this.#missingSinceMs === undefined && (isWhole || !mayRepair);
+    return !this.#fate.isMissing && (isWhole || !mayRepair);
   }
 
   async #failIfFenced(writer: Writer): Promise<void> {
@@ -181,7 +178,6 @@ export class VolumeKeeper {
 
   /** Ends what the record no longer allows. @returns undefined when the record has changed by it, or names no copy here */
   async #tidy(): Promise<Look | undefined> {
-    const { board } = this.#context;
     await this.#clearFailure();
     await this.#users.replaceBroken();
     await this.#copy.writer?.adopt();
@@ -190,53 +186,14 @@ export class VolumeKeeper {
     if (replica !== undefined && (look === undefined || whyFenced(look.seen, replica.writer) !== undefined))
       await replica.close();
     if (look === undefined) return undefined;
-    const { seen, files, note } = look;
+    const { seen, note } = look;
     this.#claim = seen.volume.spec?.claimRef;
     if (isDone(seen.volume) && this.#users.isEmpty) {
-      this.#copy.writer?.fail({ why: 'the volume is deleted', isDisk: false });
-      await this.#copy.close();
-      if (seen.volume.spec?.persistentVolumeReclaimPolicy === 'Delete') {
-        const own = copyOn(seen.record, board);
-        if (own?.state === 'fresh' && note !== undefined) await putAway(seen, own, files);
-        await files.remove();
-      }
-      const { writer: _, ...record } = seen.record;
-      await this.#store.put(seen, { ...record, copies: record.copies.filter((copy) => copy.board !== board) });
+      await this.#fate.delete(look);
       return undefined;
     }
     if (isInDoubt(seen, note)) return look;
-    return (await this.#copy.release(seen)) || (await this.#leave(look)) ? undefined : look;
-  }
-
-  /** Takes a copy out of the record that is replaced, or is not on the disk any more. @returns whether it did */
-  async #leave({ seen, files, note }: Look): Promise<boolean> {
-    const { board, clock } = this.#context;
-    const state = copyOn(seen.record, board)?.state;
-    const isMissing = state === 'partial' ? !(await files.hasDisk()) : note === undefined;
-    this.#missingSinceMs = isMissing ? (this.#missingSinceMs ?? clock.monotonicMs()) : undefined;
-    const isLost = clock.monotonicMs() - (this.#missingSinceMs ?? Infinity) >= MISSING_MS;
-    if (state !== 'retired' && !isLost) return false;
-    if (state !== 'retired') this.#tell('Warning', 'CopyMissing', `the copy on ${board} is missing from its disk`);
-    const record = remove(seen, board);
-    if (typeof record === 'string') return false;
-    await this.#copy.close();
-    await files.remove();
-    await this.#store.put(seen, record);
-    this.#missingSinceMs = undefined;
-    return true;
-  }
-
-  async #settle({ seen }: Look): Promise<boolean> {
-    const notes = new Map<string, CopyNote | null>();
-    await Promise.allSettled(
-      boardsWith(seen.record, 'fresh', 'stale', 'partial').map(async (board) => {
-        notes.set(board, await ask(this.#context, board, { op: 'note', volume: this.#name }, NOTE_MS));
-      }),
-    );
-    const record = settle(seen, notes);
-    if (typeof record === 'object') await this.#store.put(seen, record);
-    else this.#tell('Warning', 'RecordInDoubt', `the store was restored from a backup: ${record}`);
-    return false;
+    return (await this.#copy.release(seen)) || (await this.#fate.leave(look)) ? undefined : look;
   }
 
   async #writerForPod(): Promise<Writer> {
@@ -297,9 +254,4 @@ export class VolumeKeeper {
   readonly #tell: Tell = (type, reason, message) => {
     if (this.#claim !== undefined) this.#context.recorder.record(this.#claim, type, reason, message);
   };
-}
-
-/** Whether the volume is deleted and no claim holds it any more: `kubectl delete pv` on a bound one must cost no data. */
-function isDone(volume: PersistentVolume): boolean {
-  return isDeleting(volume) && volume.status?.phase !== 'Bound' && volume.status?.phase !== 'Pending';
 }

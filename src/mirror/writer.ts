@@ -7,9 +7,8 @@ import { boardsWith, type CopyState, type MirrorRecord, type MirrorWriter } from
 import { mark, type SeenRecord, type Verdict, writerNote } from '../api/mirror-rules.ts';
 import { pause } from '../process/pause.ts';
 import { Turns } from '../process/turns.ts';
-import { PIECE_BYTES, type Range } from './block-set.ts';
-import { type CompareOptions, mendPiece } from './compare.ts';
-import { mendText } from './comparisons.ts';
+import type { CompareOptions } from './compare.ts';
+import { readMender } from './comparisons.ts';
 import type { CopyFiles } from './copy-files.ts';
 import type { MirrorContext, Tell } from './mirror-context.ts';
 import { type ReadableLeg, serveLeg } from './nbd-leg.ts';
@@ -56,8 +55,6 @@ export class Writer {
   readonly #peers = new Map<string, PeerCopy>();
   /** With the board of each. */
   readonly #links = new Map<PeerLink, string>();
-  /** Offsets of pieces that our disk could not read. */
-  readonly #mending = new Set<number>();
   readonly #swaps = new Turns();
   readonly #ended = new AbortController();
   #record: MirrorRecord;
@@ -149,7 +146,7 @@ export class Writer {
       ).catch(() => socket.destroy());
     });
     await once(server.listen(leg), 'listening');
-    const options = { dir: this.#dir, image: files.image, onReadError: this.#mend };
+    const options = { dir: this.#dir, image: files.image, onReadError: readMender(this, this.#options.tell) };
     this.#daemon = await StorageDaemon.start({ ...options, role: 'writer' }).finally(() => server.close());
     void this.#daemon.trouble.then((failure) => this.#isStopping || this.fail(failure));
     this.#ended.signal.throwIfAborted();
@@ -225,23 +222,6 @@ export class Writer {
     write: async (offset, data) =>
       void (await Promise.all(this.#peers.values().map((peer) => peer.write(offset, data)))),
     flush: async () => void (await Promise.all(this.#peers.values().map((peer) => peer.flush()))),
-  };
-
-  /** Writes pieces anew that our disk could not read. The pod has had those bytes from another copy. */
-  readonly #mend = ({ offset, length }: Range): void => {
-    const { context, tell } = this.#options;
-    const [[other, pair] = []] = this.pairs();
-    if (other === undefined || pair === undefined) return;
-    for (let at = offset - (offset % PIECE_BYTES); at < offset + length; at += PIECE_BYTES) {
-      if (this.#mending.has(at)) continue;
-      this.#mending.add(at);
-      void mendPiece(pair, at)
-        .then((mend) => mend && tell('Warning', 'CopyMended', mendText(mend, 1, { own: context.board, other })))
-        .catch((error: unknown) =>
-          this.fail({ why: `the disk of this board fails: ${errorText(error)}`, isDisk: true }),
-        )
-        .finally(() => this.#mending.delete(at));
-    }
   };
 
   #pair(link: PeerLink): CompareOptions {

@@ -118,13 +118,26 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
   },
   /** Prints the memory of the part and its daemons on both boards, with eight volumes. */
   async eight() {
-    const spec = { accessModes: ['ReadWriteOnce'], storageClassName: 'mirrored', resources: { requests: { storage: '16Mi' } } };
+    const spec = {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: 'mirrored',
+      resources: { requests: { storage: '16Mi' } },
+    };
     const volumes = [...'abcdefg'].map((name) => ({ name, ephemeral: { volumeClaimTemplate: { spec } } }));
     const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
-    const container = { name: 'sleep', image: BUSYBOX_IMAGE, imagePullPolicy: 'Never', command: ['sleep', '1d'], volumeMounts };
+    const container = {
+      name: 'sleep',
+      image: BUSYBOX_IMAGE,
+      imagePullPolicy: 'Never',
+      command: ['sleep', '1d'],
+      volumeMounts,
+    };
     const nodeSelector = { 'kubernetes.io/hostname': (await untilMirrored(rack, app)).writer };
     const podSpec = { nodeSelector, terminationGracePeriodSeconds: 0, volumes, containers: [container] };
-    await rack.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: app }, spec: podSpec }));
+    await rack.kubectl(
+      ['apply', '-f', '-'],
+      JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: app }, spec: podSpec }),
+    );
     await until('it runs', async () => (await field('pod', app, '.status.phase')) === 'Running', PATIENT);
     await sleep(TRIMMED_MS);
     for (const board of workers) console.log(`${board}: ${await rack.exec(board, ['sh', '-c', MEMORY])}`);

@@ -3,7 +3,7 @@ import { isMirrored, recordOf } from '../../api/mirror-record.ts';
 import type { Shelf } from './shelf.ts';
 import type { Problem } from './shelf-status.ts';
 
-/** One problem for each mirrored claim that would not outlive a plug now, or is away already. */
+/** One problem for each mirrored claim that would not outlive a plug now, is away already, or had to be mended. */
 export function mirrorProblems({ volumes, nodes }: Pick<Shelf, 'volumes' | 'nodes'>): readonly Problem[] {
   return volumes.flatMap((volume) => {
     const claim = volume.spec?.claimRef;
@@ -15,6 +15,13 @@ export function mirrorProblems({ volumes, nodes }: Pick<Shelf, 'volumes' | 'node
         { about, text: 'the record of its copies is damaged', next: `kubectl get pv ${volume.metadata?.name} -o yaml` },
       ];
     const { level, problem, advice } = mirrorHealth(record, nodes, claim);
-    return level === 'safe' ? [] : [{ about, text: problem, next: advice }];
+    if (level !== 'safe') return [{ about, text: problem, next: advice }];
+    const { time, mended = 0, failure } = record.compared ?? {};
+    if (mended === 0 && failure === undefined) return [];
+    const text =
+      failure === undefined
+        ? `${mended} MiB of its copies were mended at ${time}: a disk may be failing`
+        : `its copies were not compared: ${failure}`;
+    return [{ about, text, next: `bramble claim compare ${claim.name} --namespace ${claim.namespace}` }];
   });
 }

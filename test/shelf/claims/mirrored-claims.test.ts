@@ -1,6 +1,7 @@
 import t from 'tap';
 import { boardsWith, copyBoards, type MirrorRecord, recordOf } from '../../../src/api/mirror-record.ts';
 import { isDeleting } from '../../../src/api/object-facts.ts';
+import { statusText } from '../../../src/cli/status-text.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, storageClasses } from '../../../src/client/resources.ts';
 import { acceptClaimLoss } from '../../../src/shelf/claims/accept-loss.ts';
 import { readClaimObjects, summarizeClaims } from '../../../src/shelf/claims/claim-list.ts';
@@ -43,6 +44,12 @@ void t.test('the list and the status say whether a mirrored claim would outlive 
   const safe = await readClaimObjects(shelfOf(both));
   t.same(summarizeClaims(safe)[0]?.mirror, { copies: ['w1 fresh', 'w2 fresh'], outlivesPlug: true });
   t.same(mirrorProblems(safe), []);
+  t.match(
+    statusText({ boards: [], addresses: [], problems: [] }, summarizeClaims(safe)),
+    /data +w1 fresh; w2 fresh .* never +yes/,
+  );
+  const mended = await readClaimObjects(shelfOf({ ...both, compared: { time: 'noon', mended: 2 } }));
+  t.match(mirrorProblems(mended)[0]?.text, /^2 MiB of its copies were mended at noon/);
   const exposed = await readClaimObjects(shelfOf(both, 'w2'));
   t.equal(summarizeClaims(exposed)[0]?.mirror?.outlivesPlug, false);
   t.same(
