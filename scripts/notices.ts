@@ -2,6 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const LICENSE = /^(licen[cs]e|copying|notice|copyrightnotice)/i;
+const GATEWAY_API = `Gateway API (Apache-2.0)
+
+Bramble's definitions of Gateway API's kinds follow those of https://github.com/kubernetes-sigs/gateway-api.
+Copyright The Kubernetes Authors. The licence is the same as Bramble's own, in the file LICENSE.`;
 
 /** The folders of the packages that these files are of, each once. @param files paths, of any files */
 export function packagesOf(files: readonly string[]): string[] {
@@ -22,7 +26,7 @@ export function notices(folders: readonly string[]): string {
     const title = `${String(about['name'])} ${String(about['version'])} (${String(about['license'])})`;
     return `${line}\n${title}\n\n${licenseOf(folder).trim()}\n`;
   });
-  return `Bramble holds code or data of these packages.\n\n${parts.join('\n')}`;
+  return `Bramble holds code or data of these packages.\n\n${parts.join('\n')}\n${line}\n${GATEWAY_API}\n`;
 }
 
 /** The licence's text: of its file, else of the README's part about it. */
