@@ -84,7 +84,8 @@ const PURE = [
   'network/{cni-config,masquerade-table,pod-routes}.ts',
   'network/load-balancer/{address-table,holder-plan}.ts',
   'ingress/{annotations,plan,reader}/*.ts',
-  'ingress/gateway/{gateway-routes,gateway-status,listeners,plan-gateways,route-rules,rule-filters}.ts',
+  'ingress/gateway/{backend-policies,engine-ports,gateway-routes,*-status,listeners,plan-*,route-rules,rule-filters,tls-references}.ts',
+  'ingress/definitions/{*-schemas,schema-parts,gateway-definitions}.ts',
   'ingress/haproxy/{*-section,*-rules,haproxy-config,words}.ts',
   'network/dns/{cluster-zone,packet,reverse-name,service-record,wire}.ts',
 ];

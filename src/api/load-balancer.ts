@@ -80,6 +80,9 @@ export function isEngineService({ metadata }: Service): boolean {
 /** Ports at which the engine listens on its board; that Service leads to them from 80 and 443. */
 export const INGRESS_PORTS = { http: 10_080, https: 10_443 } as const;
 
+/** Where a control board shows its engine's latest requests: beside the controllers' metrics. */
+export const ACCESS_LOG = { port: 10_257, path: '/access-log' } as const;
+
 /** On an Ingress or a Service: other namespaces that may use its hosts, or lead to it by an ExternalName. `*` is all. */
 export const SHARE_WITH = 'bramble/share-with';
 

@@ -25,7 +25,9 @@ export interface PartServerOptions extends PartServerTlsFiles {
 /** What it says. */
 export interface PartServerContent {
   /** Registries to show; a metric's name must be in one of them alone. */
-  readonly metrics: readonly MetricRegistry[];
+  readonly metrics: readonly Pick<MetricRegistry, 'metrics'>[];
+  /** Plain texts by path. */
+  readonly pages?: ReadonlyMap<string, () => Promise<string>>;
   readonly checks: readonly HealthCheck[];
 }
 
@@ -61,7 +63,7 @@ export async function runPartServer(
   const server = makeHttpsServer(tls.current, CONNECTIONS_MAX);
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
     const exchange = new Exchange(request, response, signal);
-    answer(exchange, request, { gate, health, metrics: content.metrics }).catch((error: unknown) =>
+    answer(exchange, request, { ...content, gate, health }).catch((error: unknown) =>
       sendError(exchange, error, log),
     );
   });
@@ -78,22 +80,23 @@ export async function runPartServer(
   );
 }
 
-interface Answerers {
+interface Answerers extends PartServerContent {
   readonly gate: Gate;
   readonly health: Health;
-  readonly metrics: PartServerContent['metrics'];
 }
 
 async function answer(
   exchange: Exchange,
   request: IncomingMessage,
-  { gate, health, metrics }: Answerers,
+  { gate, health, metrics, pages }: Answerers,
 ): Promise<void> {
   await gate.admit(exchange, request);
   if (METRICS.test(exchange.path)) {
     const texts = await Promise.all(metrics.map(async (registry) => registry.metrics()));
     return exchange.send(200, 'text/plain; version=0.0.4; charset=utf-8', texts.join(''));
   }
+  const page = pages?.get(exchange.path);
+  if (page !== undefined) return exchange.send(200, 'text/plain; charset=utf-8', await page());
   if (!(await health.handle(exchange))) await sendNotFound(exchange);
 }
 

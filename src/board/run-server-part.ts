@@ -34,6 +34,8 @@ import { pause } from '../process/pause.ts';
 import { runTogether, type Runnable } from '../process/run-together.ts';
 import { untilAborted } from '../process/until-aborted.ts';
 import { runFloatingAddress } from '../network/floating-address.ts';
+import { ACCESS_LOG } from '../api/load-balancer.ts';
+import { runInstaller } from '../ingress/definitions/install-definitions.ts';
 import { Haproxy } from '../ingress/haproxy/engine.ts';
 import { runIngress } from '../ingress/run-ingress.ts';
 import { runScheduler } from '../scheduler/run-scheduler.ts';
@@ -190,7 +192,7 @@ async function apiServer(
  */
 async function sayHow(
   { files, log }: Board,
-  { client, metrics, securePort }: { client: ApiClient; metrics: MetricRegistry; securePort: number },
+  { client, metrics, securePort, engine }: { client: ApiClient; metrics: MetricRegistry; securePort: number; engine?: Haproxy },
   signal: AbortSignal,
 ): Promise<void> {
   const { cert: certFile, key: keyFile } = keyPair(files, 'apiserver');
@@ -203,8 +205,10 @@ async function sayHow(
   };
   const ofProcess = new MetricRegistry(); // the API server's /metrics shows the scheduler's, and has its own
   collectProcessMetrics(ofProcess);
+  const ofRoutes = { metrics: async (): Promise<string> => engine?.metrics(signal) ?? '' };
+  const pages = new Map(engine && [[ACCESS_LOG.path, async (): Promise<string> => engine.accessLog(signal)]]);
   while (!signal.aborted) {
-    await runPartServer(options, { metrics: [metrics, ofProcess], checks: [] }, { client, log }, signal).catch(
+    await runPartServer(options, { metrics: [metrics, ofProcess, ofRoutes], pages, checks: [] }, { client, log }, signal).catch(
       (error: unknown) => {
         if (!signal.aborted) log.warn('health and metrics are not served', { securePort, error });
       },
@@ -250,7 +254,7 @@ async function controllers(
       links.whoHas(address, board.interfaceName, stop);
     const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr, networks: board.networks };
     const own = { ...names, ...cluster, client, metrics, clock: systemClock, log };
-    const told = { client, metrics, securePort: CONTROLLERS_PORT };
+    const told = { client, metrics, securePort: CONTROLLERS_PORT, engine: ingressEngine(board) };
     const parts = [
       { run: async (stop: AbortSignal) => runControllers(own, stop) },
       { run: async (stop: AbortSignal) => sayHow(board, told, stop) },
@@ -299,8 +303,8 @@ async function networkSettings(board: Board, signal: AbortSignal): Promise<void>
   }
 }
 
-function ingressEngine({ files }: Board): Haproxy {
-  return new Haproxy({ savedFile: join(files.data, 'ingress.json') });
+function ingressEngine({ files, log }: Board): Haproxy {
+  return new Haproxy({ savedFile: join(files.data, 'ingress.json'), log: log.part('ingress') });
 }
 
 async function ingress(board: Board, identity: string, signal: AbortSignal): Promise<void> {
@@ -313,8 +317,9 @@ async function ingress(board: Board, identity: string, signal: AbortSignal): Pro
   const clock = systemClock;
   const recorder = createEventRecorder({ component: 'bramble-ingress', host: config.name, client, clock, log });
   try {
-    await runIngress(
-      { client, nodeName, identity, address, clusterDomain, clusterRanges, pageName, engine, recorder, clock, log },
+    const options = { client, nodeName, identity, address, clusterDomain, clusterRanges, pageName, engine, recorder, clock, log };
+    await runTogether(
+      [{ run: async (stop) => runInstaller(options, stop) }, { run: async (stop) => runIngress(options, stop) }],
       signal,
     );
   } finally {

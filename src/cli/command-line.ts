@@ -12,6 +12,7 @@ import { registerEncryptionCommands } from './encryption-commands.ts';
 import { registerDrainCommands } from './drain-command.ts';
 import { registerFlashCommand } from './flash-command.ts';
 import { registerHardwareCommand } from './hardware-command.ts';
+import { registerAccessLogCommand } from './access-log-command.ts';
 import { registerHomeAuthorityCommands } from './home-authority-commands.ts';
 import { registerImageCommand } from './image-command.ts';
 import { registerPageCommands } from './page-commands.ts';
@@ -60,6 +61,7 @@ export function commandLine(): Command {
   registerKeysCommands(program);
   registerEncryptionCommands(program);
   registerHomeAuthorityCommands(program);
+  registerAccessLogCommand(program);
   registerDrainCommands(program);
   registerTwinCommands(program);
   registerRackCommands(program);

@@ -23,10 +23,10 @@ const REWRITE_MS = 5 * 60_000;
  * its address is on such a board, and the engine sees who asks.
  */
 export function engineService(name: string, frontends: readonly Frontend[]): Service {
-  const ports = portsOf(frontends).map(({ name: portName, port, publicPort }) => ({
+  const ports = portsOf(frontends).map(({ name: portName, port, publicPort, protocol }) => ({
     name: portName,
     port: publicPort,
-    protocol: 'TCP' as const,
+    protocol,
     targetPort: port,
   }));
   return {
@@ -99,7 +99,7 @@ export async function publishEngine(
     },
     addressType: 'IPv4',
     endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, nodeName }],
-    ports: portsOf(frontends).map(({ name: portName, port }) => ({ name: portName, port, protocol: 'TCP' })),
+    ports: portsOf(frontends).map(({ name: portName, port, protocol }) => ({ name: portName, port, protocol })),
   };
   const found = await client
     .get(endpointSlices, namespace, name, { signal, resourceVersion: '0' })
@@ -112,11 +112,12 @@ export function addressesOf(service: Service | undefined): string[] {
   return (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-function portsOf(frontends: readonly Frontend[]): { name: string; port: number; publicPort: number }[] {
-  return frontends
-    .flatMap(({ ports }) => ports)
-    .map(({ port, publicPort, isTls }) => {
-      const scheme = isTls ? 'https' : 'http';
-      return { name: publicPort === (isTls ? 443 : 80) ? scheme : `${scheme}-${publicPort}`, port, publicPort };
-    });
+function portsOf(frontends: readonly Frontend[]): { name: string; port: number; publicPort: number; protocol: 'TCP' | 'UDP' }[] {
+  return frontends.flatMap(({ ports, streams }) =>
+    ports.map(({ port, publicPort, isTls, isUdp = false }) => {
+      const scheme = isUdp ? 'udp' : isTls ? 'https' : streams === undefined ? 'http' : 'tcp';
+      const isUsual = (scheme === 'http' && publicPort === 80) || (scheme === 'https' && publicPort === 443);
+      return { name: isUsual ? scheme : `${scheme}-${publicPort}`, port, publicPort, protocol: isUdp ? 'UDP' : 'TCP' };
+    }),
+  );
 }

@@ -13,6 +13,7 @@ import { ClusterCaches } from './caches/cluster-caches.ts';
 import { bundleOf } from './certificates/certificate-bundle.ts';
 import { HomeAuthority, openHomeAuthority } from './certificates/home-authority.ts';
 import { offerCertificates, type OfferedCertificates } from './certificates/offer-certificates.ts';
+import type { DatagramRelay } from './datagram-relay.ts';
 import { ServiceAnnotator } from './engine-service.ts';
 import type { GatewayCaches } from './gateway/gateway-caches.ts';
 import { GatewayPublisher } from './gateway/gateway-publisher.ts';
@@ -31,7 +32,7 @@ export interface RouteSources {
 }
 
 /** A burst of changes is worked on once. */
-const SETTLE_MS = 200;
+const SETTLE_MS = 100;
 const RETRY_MS = 5000;
 const PENDING_MS = 20_000;
 /** Certificates near their end, and Events of lasting problems must be repeated. */
@@ -52,6 +53,8 @@ export class RouteServer {
   readonly #notes: ServiceAnnotator;
   readonly #told: LastingEvents;
   #authority: HomeAuthority | undefined;
+  /** Loaded with the first UDP port. */
+  #relay: DatagramRelay | undefined;
   #served = '';
 
   /** @param changed rung by whoever keeps the sources */
@@ -70,7 +73,11 @@ export class RouteServer {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await runTogether([this.#caches, this.#keeper, { run: this.#serve.bind(this) }], signal);
+    try {
+ await runTogether([this.#caches, this.#keeper, { run: this.#serve.bind(this) }], signal);
+} finally {
+ await this.#relay?.close();
+}
   }
 
   async #serve(signal: AbortSignal): Promise<void> {
@@ -101,16 +108,17 @@ export class RouteServer {
     this.#tell('certificates', offered.problems);
     const refused = await this.#apply(plan, offered, signal);
     this.#tell('engine', refused);
+    const relayFailures = await this.#relayDatagrams(plan, signal).then(() => [], (error: unknown) => [error]);
     const published = [await this.#ingresses.publish(own, ofIngresses, signal)];
     // With half of the objects, a Gateway would seem gone and lose its address.
-    if (isKnown) published.push(await this.#gateways.publish(ofGateways, objects, refused, signal));
+    if (isKnown) published.push(await this.#gateways.publish(ofGateways, objects, { refused, isOutdated: () => this.#changed.hasRung }, signal));
     this.#tell(
       'address',
       published.flatMap(({ problems }) => problems),
     );
     await this.#note(offered.notes, signal);
-    const failures = published.flatMap((one) => one.failures);
-    if (failures.length > 0) throw new AggregateError(failures, 'Some addresses or statuses are not written');
+    const failures = [...relayFailures, ...published.flatMap((one) => one.failures)];
+    if (failures.length > 0) throw new AggregateError(failures, 'Some ports, addresses or statuses are missing');
     return published.some(({ isPending }) => isPending) ? PENDING_MS : AGAIN_MS;
   }
 
@@ -147,10 +155,16 @@ export class RouteServer {
     );
     const text = JSON.stringify([...files]);
     if (text === this.#served) return problems;
-    await engine.apply(files, plan.routes.length > 0, signal);
+    await engine.apply(files, plan.routes.length > 0 || plan.frontends.some(({ streams }) => streams !== undefined), signal);
     this.#served = text;
     log.info('serving routes', { routes: plan.routes.length, refused: problems.length });
     return problems;
+  }
+
+  async #relayDatagrams({ frontends }: RoutePlan, signal: AbortSignal): Promise<void> {
+    if (frontends.some(({ ports }) => ports.some(({ isUdp }) => isUdp)))
+      this.#relay ??= new (await import('./datagram-relay.ts')).DatagramRelay();
+    await this.#relay?.serve(this.#options.address, frontends, signal);
   }
 
   /** Leaves the troubles of certificates where `bramble status` reads them. */

@@ -5,6 +5,11 @@ import { pause } from './pause.ts';
 export class Doorbell {
   #rung = new AbortController();
 
+  /** Whether the next wait will end at once. */
+  get hasRung(): boolean {
+    return this.#rung.signal.aborted;
+  }
+
   ring(): void {
     this.#rung.abort();
   }

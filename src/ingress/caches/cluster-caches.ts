@@ -7,10 +7,10 @@ import { configMaps, endpointSlices, nodes, secrets, services } from '../../clie
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { runTogether } from '../../process/run-together.ts';
-import { bundleOf } from '../certificates/certificate-bundle.ts';
+import { authoritiesIn, bundleOf } from '../certificates/certificate-bundle.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';
 import type { NameOwners } from '../plan/local-names.ts';
-import { NamedSecrets } from './named-secrets.ts';
+import { NamedObjects } from './named-objects.ts';
 import { OutsideNames, type OutsideNamesOptions } from './outside-names.ts';
 
 export interface ClusterCachesOptions extends Pick<OutsideNamesOptions, 'resolve'> {
@@ -28,7 +28,7 @@ export interface ClusterCachesOptions extends Pick<OutsideNamesOptions, 'resolve
 
 const SETTINGS = { namespace: NETWORK_SETTINGS.namespace, fieldSelector: `metadata.name=${NETWORK_SETTINGS.name}` };
 const SERVICE = 'service';
-const SECRET_NAME = /^[-.a-z\d]{1,253}$/;
+const OBJECT_NAME = /^[-.a-z\d]{1,253}$/;
 
 /** Everything that routes refer to, kept current. */
 export class ClusterCaches {
@@ -38,7 +38,8 @@ export class ClusterCaches {
   readonly #slices: Informer<EndpointSlice>;
   readonly #tlsSecrets: Informer<Secret>;
   readonly #settings: Informer<ConfigMap>;
-  readonly #otherSecrets: NamedSecrets;
+  readonly #otherSecrets: NamedObjects<Secret>;
+  readonly #configMaps: NamedObjects<ConfigMap>;
   readonly #names: OutsideNames;
   /** The Services whose endpoints the last plan read. Endpoints of others change all the time, and concern no route. */
   #sliced = new Set<string>();
@@ -56,7 +57,8 @@ export class ClusterCaches {
     });
     this.#tlsSecrets = createInformer(client, secrets, { clock, log, fieldSelector: 'type=kubernetes.io/tls' });
     this.#settings = createInformer(client, configMaps, { ...SETTINGS, clock, log });
-    this.#otherSecrets = new NamedSecrets({ client, clock, log, onChange });
+    this.#otherSecrets = new NamedObjects(secrets, { client, clock, log, onChange });
+    this.#configMaps = new NamedObjects(configMaps, { client, clock, log, onChange });
     this.#names = new OutsideNames({ clock, onChange, resolve });
     for (const informer of [this.services, this.#tlsSecrets, this.#settings]) informer.onChange(onChange);
     this.nodes.onChange((before, now) => {
@@ -86,6 +88,7 @@ export class ClusterCaches {
       await runTogether([...this.#informers(), this.#names], signal);
     } finally {
       await this.#otherSecrets.follow(new Set(), signal);
+      await this.#configMaps.follow(new Set(), signal);
     }
   }
 
@@ -93,11 +96,12 @@ export class ClusterCaches {
   async planWith<T>(plan: (cluster: ClusterView) => T, signal: AbortSignal): Promise<T> {
     await Promise.all(this.#informers().map(async (informer) => informer.synced(signal)));
     for (;;) {
-      const asked = { secrets: new Set<string>(), names: new Set<string>() };
+      const asked = { secrets: new Set<string>(), configMaps: new Set<string>(), names: new Set<string>() };
       this.#sliced = new Set();
       const result = plan(this.#view(asked));
       const news = await Promise.all([
         this.#otherSecrets.follow(asked.secrets, signal),
+        this.#configMaps.follow(asked.configMaps, signal),
         this.#names.follow(asked.names, signal),
       ]);
       if (!news.includes(true)) return result;
@@ -108,9 +112,9 @@ export class ClusterCaches {
     return [this.services, this.nodes, this.#slices, this.#tlsSecrets, this.#settings];
   }
 
-  #view(asked: { secrets: Set<string>; names: Set<string> }): ClusterView {
+  #view(asked: { secrets: Set<string>; configMaps: Set<string>; names: Set<string> }): ClusterView {
     const secret = (namespace: string, name: string): Secret | undefined => {
-      if (SECRET_NAME.test(name) && this.#tlsSecrets.lister.get(namespace, name) === undefined)
+      if (OBJECT_NAME.test(name) && this.#tlsSecrets.lister.get(namespace, name) === undefined)
         asked.secrets.add(`${namespace}/${name}`);
       return this.secret(namespace, name);
     };
@@ -124,6 +128,12 @@ export class ClusterCaches {
       },
       secret,
       certificateNames: (namespace, name) => bundleOf(secret(namespace, name))?.altNames,
+      keyPair: (namespace, name) => bundleOf(secret(namespace, name))?.pem,
+      authorities: (kind, namespace, name) => {
+        if (kind === 'Secret') return authoritiesIn(secret(namespace, name));
+        if (OBJECT_NAME.test(name)) asked.configMaps.add(`${namespace}/${name}`);
+        return authoritiesIn(this.#configMaps.get(namespace, name));
+      },
       addressOf: (name) => {
         asked.names.add(name);
         return this.#names.addressOf(name);

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { keyPairIn } from '../../api/home-authority.ts';
-import type { Secret } from '../../api/objects.ts';
+import type { ConfigMap, Secret } from '../../api/objects.ts';
 import { type CertificateFacts, readCertificate } from '../../pki/pki.ts';
 
 /** A certificate as the engine takes it. */
@@ -18,6 +18,22 @@ export function bundleOf(secret: Secret | undefined): Bundle | undefined {
   if (secret === undefined) return undefined;
   if (!bundles.has(secret)) bundles.set(secret, read(secret));
   return bundles.get(secret);
+}
+
+const authorities = new WeakMap<ConfigMap | Secret, string | undefined>();
+
+/** The certificates in the object's `ca.crt` and nothing else of it; undefined when there is none, or a broken one. */
+export function authoritiesIn(object: ConfigMap | Secret | undefined): string | undefined {
+  if (object === undefined) return undefined;
+  if (!authorities.has(object)) {
+    const text = Buffer.from(object.data?.['ca.crt'] ?? '', object.kind === 'Secret' ? 'base64' : 'utf8').toString();
+    try {
+      authorities.set(object, Array.from(text.matchAll(CERTIFICATE), ([pem]) => new X509Certificate(pem)).join('') || undefined);
+    } catch {
+      authorities.set(object, undefined);
+    }
+  }
+  return authorities.get(object);
 }
 
 function read(secret: Secret): Bundle | undefined {

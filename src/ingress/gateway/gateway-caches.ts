@@ -1,6 +1,4 @@
-import type { KubeObject } from '../../api/objects.ts';
 import { rfc3339 } from '../../api/time.ts';
-import type { Resource } from '../../client/api-client.ts';
 import { createInformer } from '../../client/informer.ts';
 import { namespaces } from '../../client/resources.ts';
 import { Doorbell } from '../../process/doorbell.ts';
@@ -8,29 +6,13 @@ import { runTogether } from '../../process/run-together.ts';
 import { unlessAborted } from '../../process/until-aborted.ts';
 import { OptionalKind, type OptionalKindOptions } from '../caches/optional-kind.ts';
 import {
-  type Gateway,
   GATEWAY_CONTROLLER,
-  GATEWAY_GROUP,
+  GATEWAY_RESOURCES,
   type GatewayClass,
   type GatewayObjects,
-  type GatewayRoute,
-  type ReferenceGrant,
 } from './gateway-objects.ts';
-import { classStatus } from './gateway-status.ts';
+import { classStatus } from './class-status.ts';
 import { StatusWriter } from './status-writer.ts';
-
-function resource<T extends KubeObject>(kind: string, plural: string, version = 'v1'): Resource<T> {
-  return { group: GATEWAY_GROUP, version, kind, plural, namespaced: kind !== 'GatewayClass' };
-}
-
-export const GATEWAY_RESOURCES = {
-  classes: resource<GatewayClass>('GatewayClass', 'gatewayclasses'),
-  gateways: resource<Gateway>('Gateway', 'gateways'),
-  httpRoutes: resource<GatewayRoute>('HTTPRoute', 'httproutes'),
-  grpcRoutes: resource<GatewayRoute>('GRPCRoute', 'grpcroutes'),
-  // Every release of the definitions serves this version.
-  grants: resource<ReferenceGrant>('ReferenceGrant', 'referencegrants', 'v1beta1'),
-} as const;
 
 const LOOK_MS = 3_600_000;
 const RETRY_MS = 5000;
@@ -60,7 +42,7 @@ export class GatewayCaches {
   }
 
   objects(): GatewayObjects {
-    const { gateways, httpRoutes, grpcRoutes, grants, spaces } = this.#rest;
+    const { gateways, listenerSets, grants, policies, spaces, ...routes } = this.#rest;
     const classes = new Set(
       this.#ownClasses()
         .filter(({ spec }) => spec.parametersRef === undefined)
@@ -68,7 +50,9 @@ export class GatewayCaches {
     );
     return {
       gateways: gateways.list().filter(({ spec }) => classes.has(spec.gatewayClassName)),
-      routes: [...httpRoutes.list(), ...grpcRoutes.list()],
+      listenerSets: listenerSets.list(),
+      routes: Object.values(routes).flatMap((kind) => kind.list()),
+      policies: policies.list(),
       grants: grants.list(),
       labelsOf: (namespace) => spaces.lister.get('', namespace)?.metadata?.labels,
     };
@@ -118,6 +102,11 @@ function restOf(options: OptionalKindOptions) {
     gateways: new OptionalKind(GATEWAY_RESOURCES.gateways, options),
     httpRoutes: new OptionalKind(GATEWAY_RESOURCES.httpRoutes, options),
     grpcRoutes: new OptionalKind(GATEWAY_RESOURCES.grpcRoutes, options),
+    tlsRoutes: new OptionalKind(GATEWAY_RESOURCES.tlsRoutes, options),
+    tcpRoutes: new OptionalKind(GATEWAY_RESOURCES.tcpRoutes, options),
+    udpRoutes: new OptionalKind(GATEWAY_RESOURCES.udpRoutes, options),
+    listenerSets: new OptionalKind(GATEWAY_RESOURCES.listenerSets, options),
+    policies: new OptionalKind(GATEWAY_RESOURCES.policies, options),
     grants: new OptionalKind(GATEWAY_RESOURCES.grants, options),
     spaces: createInformer(client, namespaces, { clock, log }),
   };

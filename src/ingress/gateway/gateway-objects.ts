@@ -1,4 +1,5 @@
 import type { KubeObject, LabelSelector } from '../../api/objects.ts';
+import type { Resource } from '../../client/api-client.ts';
 
 /** The fields of Gateway API's kinds (gateway.networking.k8s.io, 1.1 and later) that Bramble reads or writes. */
 
@@ -6,6 +7,24 @@ export const GATEWAY_GROUP = 'gateway.networking.k8s.io';
 export const GATEWAY_VERSION = `${GATEWAY_GROUP}/v1`;
 /** `spec.controllerName` of the GatewayClasses that this cluster serves itself. */
 export const GATEWAY_CONTROLLER = 'bramble.local/gateway';
+
+function resource<T extends KubeObject>(kind: string, plural: string, version = 'v1'): Resource<T> {
+  return { group: GATEWAY_GROUP, version, kind, plural, namespaced: kind !== 'GatewayClass' };
+}
+
+/** Each kind, in the version that is stored. */
+export const GATEWAY_RESOURCES = {
+  classes: resource<GatewayClass>('GatewayClass', 'gatewayclasses'),
+  gateways: resource<Gateway>('Gateway', 'gateways'),
+  listenerSets: resource<ListenerSet>('ListenerSet', 'listenersets'),
+  httpRoutes: resource<GatewayRoute>('HTTPRoute', 'httproutes'),
+  grpcRoutes: resource<GatewayRoute>('GRPCRoute', 'grpcroutes'),
+  tlsRoutes: resource<GatewayRoute>('TLSRoute', 'tlsroutes'),
+  tcpRoutes: resource<GatewayRoute>('TCPRoute', 'tcproutes'),
+  udpRoutes: resource<GatewayRoute>('UDPRoute', 'udproutes'),
+  grants: resource<ReferenceGrant>('ReferenceGrant', 'referencegrants', 'v1beta1'),
+  policies: resource<BackendTlsPolicy>('BackendTLSPolicy', 'backendtlspolicies'),
+} as const;
 
 /** A condition without the time and the generation, which are added when it is written. */
 export interface Verdict {
@@ -38,12 +57,48 @@ export interface Gateway extends KubeObject {
     readonly listeners: readonly Listener[];
     readonly addresses?: readonly { readonly type?: string; readonly value?: string }[];
     readonly infrastructure?: { readonly parametersRef?: Reference };
-    /** Client certificates. */
-    readonly tls?: { readonly frontend?: unknown };
+    readonly allowedListeners?: { readonly namespaces?: Namespaces };
+    readonly tls?: {
+      readonly frontend?: { readonly default?: ClientTls; readonly perPort?: readonly { readonly port: number; readonly tls: ClientTls }[] };
+      readonly backend?: { readonly clientCertificateRef?: Reference };
+    };
   };
   readonly status?: {
     readonly conditions?: readonly Condition[];
     readonly listeners?: readonly { readonly name: string; readonly conditions: readonly Condition[] }[];
+  };
+}
+
+interface ClientTls {
+  readonly validation?: { readonly caCertificateRefs: readonly Reference[]; readonly mode?: string };
+}
+
+export interface Namespaces {
+  readonly from?: string;
+  readonly selector?: LabelSelector;
+}
+
+export interface ListenerSet extends KubeObject {
+  readonly spec: { readonly parentRef: Reference; readonly listeners: readonly Listener[] };
+  readonly status?: Gateway['status'];
+}
+
+export interface BackendTlsPolicy extends KubeObject {
+  readonly spec: {
+    readonly targetRefs: readonly ParentReference[];
+    readonly validation: {
+      readonly hostname: string;
+      readonly caCertificateRefs?: readonly Reference[];
+      readonly wellKnownCACertificates?: string;
+      readonly subjectAltNames?: readonly { readonly hostname?: string }[];
+    };
+  };
+  readonly status?: {
+    readonly ancestors?: readonly {
+      readonly ancestorRef: ParentReference;
+      readonly controllerName: string;
+      readonly conditions?: readonly Condition[];
+    }[];
   };
 }
 
@@ -58,7 +113,7 @@ export interface Listener {
     readonly frontendValidation?: unknown;
   };
   readonly allowedRoutes?: {
-    readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector };
+    readonly namespaces?: Namespaces;
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[];
   };
 }
@@ -68,7 +123,7 @@ export interface ParentReference extends Reference {
   readonly port?: number;
 }
 
-/** An HTTPRoute or a GRPCRoute. */
+/** A route of any kind. */
 export interface GatewayRoute extends KubeObject {
   readonly spec: {
     readonly parentRefs?: readonly ParentReference[];
@@ -155,7 +210,9 @@ export interface ReferenceGrant extends KubeObject {
 export interface GatewayObjects {
   /** The Gateways of our classes. */
   readonly gateways: readonly Gateway[];
+  readonly listenerSets: readonly ListenerSet[];
   readonly routes: readonly GatewayRoute[];
+  readonly policies: readonly BackendTlsPolicy[];
   readonly grants: readonly ReferenceGrant[];
   labelsOf(namespace: string): Readonly<Record<string, string>> | undefined;
 }
@@ -172,6 +229,12 @@ export function isGranted(
     spec.from.some((one) => one.group === GATEWAY_GROUP && one.kind === from.kind && one.namespace === namespace) &&
     spec.to.some((one) => one.group === '' && one.kind === to.kind && (one.name ?? to.name) === to.name);
   return to.namespace === namespace || grants.some(allows);
+}
+
+/** Whether the reference, which stands in `from`, names this Gateway or ListenerSet. */
+export function refersTo(from: KubeObject, reference: Reference, parent: KubeObject): boolean {
+  const { group = GATEWAY_GROUP, kind = 'Gateway', namespace = from.metadata?.namespace, name } = reference;
+  return name === parent.metadata?.name && namespace === parent.metadata.namespace && kind === parent.kind && group === GATEWAY_GROUP;
 }
 
 /** Why a condition is false. */

@@ -1,5 +1,5 @@
 import { INGRESS_SERVICE, isEngineService, LOCAL_NAMES } from '../../api/load-balancer.ts';
-import type { Service } from '../../api/objects.ts';
+import type { KubeObject, Service } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
 import { endpointSlices, services } from '../../client/resources.ts';
@@ -8,16 +8,16 @@ import { planLocalNames, type WantedName } from '../plan/local-names.ts';
 import { ownerOf, type Problem } from '../plan/route-plan.ts';
 import { addressesOf, createService, engineService, type Published, publishEngine } from '../engine-service.ts';
 import type { IngressOptions } from '../run-ingress.ts';
-import { GATEWAY_RESOURCES } from './gateway-caches.ts';
-import { GATEWAY_CONTROLLER, GATEWAY_VERSION, type GatewayObjects } from './gateway-objects.ts';
-import { gatewayStatus, routeStatus } from './gateway-status.ts';
+import { GATEWAY_RESOURCES, GATEWAY_VERSION, type GatewayObjects } from './gateway-objects.ts';
 import type { GatewayPlan, PlannedGateway } from './plan-gateways.ts';
+import { statusesOf } from './plan-statuses.ts';
 import { StatusWriter } from './status-writer.ts';
 
 /** On a Gateway's Service: `namespace/name` of the Gateway. */
 const GATEWAY = 'bramble/gateway';
 /** A Service this young may be that of a Gateway that this board has not heard of yet. */
 const YOUNG_MS = 30_000;
+const WRITES_MIN = 20;
 
 /** Gives each Gateway an address by a Service of its own in kube-system, and writes the statuses of Gateways and routes. */
 export class GatewayPublisher {
@@ -34,51 +34,27 @@ export class GatewayPublisher {
   /**
    * One object's failure holds up no other.
    *
-   * @param refused the engine's refusals
+   * @param round the engine's refusals, and whether objects have changed since the plan, so that another round follows
    */
   async publish(
     plan: GatewayPlan,
     objects: GatewayObjects,
-    refused: readonly Problem[],
+    { refused, isOutdated }: { readonly refused: readonly Problem[]; readonly isOutdated: () => boolean },
     signal: AbortSignal,
   ): Promise<Published> {
     const nowMs = this.#options.clock.nowMs();
     const [problems, failures]: [Problem[], unknown[]] = [[], []];
     const attempt = async (step: Promise<unknown>): Promise<unknown> =>
       step.catch((error: unknown) => failures.push(error));
-    for (const planned of plan.gateways) {
-      const found = this.#caches.services.lister.get(INGRESS_SERVICE.namespace, planned.service);
-      if (planned.frontends.length > 0) await attempt(this.#publishService(planned, found, problems, signal));
-      await attempt(
-        this.#writer.write(
-          GATEWAY_RESOURCES.gateways,
-          planned.gateway,
-          gatewayStatus(planned, addressesOf(found), rfc3339(nowMs)),
-          signal,
-        ),
-      );
-    }
-    for (const route of objects.routes) {
-      const planned = plan.attached.find((one) => one.route === route);
-      if (
-        planned === undefined &&
-        route.status?.parents?.some(({ controllerName }) => controllerName === GATEWAY_CONTROLLER) !== true
-      )
-        continue;
-      const status = routeStatus(
-        route,
-        planned,
-        refused.find(({ owner }) => owner.uid === route.metadata?.uid),
-        rfc3339(nowMs),
-      );
-      await attempt(
-        this.#writer.write(
-          GATEWAY_RESOURCES[route.kind === 'GRPCRoute' ? 'grpcRoutes' : 'httpRoutes'],
-          route,
-          status,
-          signal,
-        ),
-      );
+    for (const planned of plan.gateways)
+      if (planned.ports.length > 0) await attempt(this.#publishService(planned, problems, signal));
+    const addresses = (planned: PlannedGateway): string[] => addressesOf(this.#serviceOf(planned));
+    // Serving a change goes before reporting the last one, but each round writes some statuses.
+    let written = 0;
+    for (const { object, status } of statusesOf(plan, objects, { refused, addresses, time: rfc3339(nowMs) })) {
+      const resource = Object.values(GATEWAY_RESOURCES).find(({ kind }) => kind === object.kind);
+      if (resource !== undefined && (await attempt(this.#writer.write<KubeObject>(resource, object, status, signal))) === true) written += 1;
+      if (written >= WRITES_MIN && isOutdated()) break;
     }
     const left = this.#caches.services.lister
       .list(INGRESS_SERVICE.namespace)
@@ -95,14 +71,18 @@ export class GatewayPublisher {
     return { problems, failures, isPending: old.length < left.length };
   }
 
+  #serviceOf({ service }: PlannedGateway): Service | undefined {
+    return this.#caches.services.lister.get(INGRESS_SERVICE.namespace, service);
+  }
+
   async #publishService(
     planned: PlannedGateway,
-    found: Service | undefined,
     problems: Problem[],
     signal: AbortSignal,
   ): Promise<void> {
     const { client, nodeName, address } = this.#options;
-    const { gateway, service: name, frontends } = planned;
+    const { gateway, service: name } = planned;
+    const [found, frontends] = [this.#serviceOf(planned), planned.ports.map(({ frontend }) => frontend)];
     const local = planLocalNames(wantedNames(planned), found, this.#caches.nameOwners());
     problems.push(...local.problems);
     const base = engineService(name, frontends);

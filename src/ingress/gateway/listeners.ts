@@ -1,23 +1,20 @@
 import { matchesLabels, selectorOf } from '../../api/selector.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';
-import {
-  type Fault,
-  type Gateway,
-  GATEWAY_GROUP,
-  type GatewayObjects,
-  type GatewayRoute,
-  isGranted,
-  type Listener,
-} from './gateway-objects.ts';
+import type { ClientCheck } from '../plan/route-plan.ts';
+import { type Fault, type Gateway, GATEWAY_GROUP, type GatewayObjects, type GatewayRoute, type Listener, type ListenerSet, type Namespaces } from './gateway-objects.ts';
+import { readAuthorities, readCertificate } from './tls-references.ts';
 
-/** A listener of a Gateway, and what is wrong with it. */
+/** A listener of a Gateway or of one of its ListenerSets, and what is wrong with it. */
 export interface ReadListener {
   readonly listener: Listener;
+  /** The object that lists it. */
+  readonly parent: Gateway | ListenerSet;
   /** Its hostname; `` for all. */
   readonly host: string;
   readonly kinds: readonly string[];
-  /** `namespace/name` of each Secret that it may use. An HTTPS listener that names none has `` for the home's authority. */
+  /** `namespace/name` of each Secret that it may use. One that ends TLS and names none has `` for the home's authority. */
   readonly secrets: readonly string[];
+  readonly clientCheck: ClientCheck | undefined;
   readonly refusal: Fault | undefined;
   readonly conflict: Fault | undefined;
   readonly unresolved: Fault | undefined;
@@ -25,59 +22,63 @@ export interface ReadListener {
   readonly isServed: boolean;
 }
 
-const KINDS = ['HTTPRoute', 'GRPCRoute'];
+const KINDS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['HTTP', ['HTTPRoute', 'GRPCRoute']],
+  ['HTTPS', ['HTTPRoute', 'GRPCRoute']],
+  ['TLS', ['TLSRoute']],
+  ['TCP', ['TCPRoute']],
+  ['UDP', ['UDPRoute']],
+]);
 
-/** Judges each listener as the specification of Gateway API asks. */
-export function readListeners(gateway: Gateway, { grants }: GatewayObjects, cluster: ClusterView): ReadListener[] {
-  const { listeners } = gateway.spec;
-  return listeners.map((listener) => {
-    const refusal = refusalOf(listener, gateway);
-    const named = listener.allowedRoutes?.kinds ?? [];
-    const known = named.filter(({ group = GATEWAY_GROUP, kind }) => group === GATEWAY_GROUP && KINDS.includes(kind));
-    const kinds =
-      refusal?.reason === 'UnsupportedProtocol' ? [] : named.length === 0 ? KINDS : known.map(({ kind }) => kind);
-    const wrongKinds =
-      known.length < named.length
-        ? { reason: 'InvalidRouteKinds', message: `Only ${KINDS.join(' and ')} are served` }
-        : undefined;
-    const found = (listener.protocol === 'HTTPS' ? (listener.tls?.certificateRefs ?? []) : []).map((reference) => {
-      const { group = '', kind = 'Secret', namespace = gateway.metadata?.namespace ?? '', name } = reference;
-      const secret = `${namespace}/${name}`;
-      if (!isGranted(gateway, { kind, namespace, name }, grants))
-        return { fault: { reason: 'RefNotPermitted', message: `No ReferenceGrant allows the use of ${secret}` } };
-      const fault = {
-        reason: 'InvalidCertificateRef',
-        message: `${secret} is no Secret with a certificate and its key`,
-      };
-      if (group !== '' || kind !== 'Secret') return { fault };
-      return cluster.certificateNames(namespace, name) === undefined ? { secret, fault } : { secret };
-    });
-    const wrongSecret = found.find(({ fault }) => fault !== undefined)?.fault;
-    const conflict = refusal === undefined ? conflictOf(listener, listeners) : undefined;
-    return {
-      listener,
-      host: listener.hostname ?? '',
-      kinds,
-      secrets: listener.protocol === 'HTTPS' && found.length === 0 ? [''] : found.flatMap(({ secret }) => secret ?? []),
-      refusal,
-      conflict,
-      unresolved: wrongSecret ?? wrongKinds,
-      isServed: (refusal ?? conflict ?? wrongSecret) === undefined,
-    };
-  });
+/**
+ * Judges each listener as the specification of Gateway API asks. Rivals within one object all lose; otherwise the Gateway wins,
+ * then the earlier ListenerSet.
+ */
+export function readListeners(gateway: Gateway, sets: readonly ListenerSet[], { grants }: GatewayObjects, cluster: ClusterView): ReadListener[] {
+  const read: ReadListener[] = [];
+  for (const parent of [gateway, ...sets]) {
+    const earlier = read.filter(({ conflict }) => conflict === undefined).map(({ listener }) => listener);
+    for (const listener of parent.spec.listeners) {
+      const { kinds, wrongKinds } = kindsOf(listener);
+      const endsTls = listener.protocol === 'HTTPS' || (listener.protocol === 'TLS' && listener.tls?.mode !== 'Passthrough');
+      const found = (endsTls ? (listener.tls?.certificateRefs ?? []) : []).map((one) => readCertificate(parent, one, grants, cluster));
+      const wrongSecret = found.find(({ fault }) => fault !== undefined)?.fault;
+      const clients = readClientCheck(listener, gateway, grants, cluster);
+      const refusal = KINDS.has(listener.protocol)
+        ? clients.refusal
+        : { reason: 'UnsupportedProtocol', message: `Only ${[...KINDS.keys()].join(', ')} are served` };
+      const conflict = refusal === undefined ? conflictOf(listener, [...earlier, ...parent.spec.listeners]) : undefined;
+      read.push({
+        listener,
+        parent,
+        host: listener.hostname ?? '',
+        kinds,
+        secrets: endsTls && found.length === 0 ? [''] : found.flatMap(({ secret }) => secret ?? []),
+        clientCheck: clients.check,
+        refusal,
+        conflict,
+        unresolved: wrongSecret ?? clients.unresolved ?? wrongKinds,
+        isServed: (refusal ?? conflict ?? wrongSecret) === undefined,
+      });
+    }
+  }
+  return read;
+}
+
+/** The port with its transport, since TCP and UDP may have the same number. */
+export function socketOf({ port, protocol }: Pick<Listener, 'port' | 'protocol'>): string {
+  return `${port}/${protocol === 'UDP' ? 'UDP' : 'TCP'}`;
 }
 
 /** Whether the listener takes routes of this kind and namespace. */
-export function allowsRoute(
-  { listener, kinds }: ReadListener,
-  gateway: Gateway,
-  route: GatewayRoute,
-  objects: GatewayObjects,
-): boolean {
-  const { from = 'Same', selector } = listener.allowedRoutes?.namespaces ?? {};
-  const { namespace = '' } = route.metadata ?? {};
-  if (!kinds.includes(route.kind ?? '')) return false;
-  if (from !== 'Selector') return from === 'All' || (from === 'Same' && namespace === gateway.metadata?.namespace);
+export function allowsRoute({ listener, kinds, parent }: ReadListener, route: GatewayRoute, objects: GatewayObjects): boolean {
+  const wanted = { from: 'Same', ...listener.allowedRoutes?.namespaces };
+  return kinds.includes(route.kind ?? '') && allowsNamespace(wanted, parent, route.metadata?.namespace ?? '', objects);
+}
+
+/** Whether the parent's choice of namespaces includes this one. */
+export function allowsNamespace({ from, selector }: Namespaces, parent: Gateway | ListenerSet, namespace: string, objects: GatewayObjects): boolean {
+  if (from !== 'Selector') return from === 'All' || (from === 'Same' && namespace === parent.metadata?.namespace);
   try {
     const wanted = selectorOf(selector);
     return wanted !== null && matchesLabels(wanted, objects.labelsOf(namespace));
@@ -109,21 +110,37 @@ export function sharedHosts({ host }: ReadListener, { spec: { hostnames = [] } }
   return [...new Set(hostnames.flatMap((own) => (coversHost(host, own) ? own : coversHost(own, host) ? host : [])))];
 }
 
-function refusalOf({ protocol, tls }: Listener, { spec }: Gateway): Fault | undefined {
-  if (protocol !== 'HTTP' && protocol !== 'HTTPS')
-    return { reason: 'UnsupportedProtocol', message: 'Only HTTP and HTTPS are served' };
-  const hasGuard = protocol === 'HTTPS' && (spec.tls?.frontend ?? tls?.frontendValidation) !== undefined;
-  return hasGuard
-    ? { reason: 'UnsupportedValue', message: 'Client certificates cannot be checked, so the listener stays closed' }
-    : undefined;
+function kindsOf({ protocol, allowedRoutes }: Listener): { kinds: readonly string[]; wrongKinds?: Fault } {
+  const [served, named] = [KINDS.get(protocol) ?? [], allowedRoutes?.kinds ?? []];
+  if (named.length === 0) return { kinds: served };
+  const kinds = named.flatMap(({ group = GATEWAY_GROUP, kind }) => (group === GATEWAY_GROUP && served.includes(kind) ? kind : []));
+  const message = `The protocol ${protocol} takes ${served.join(' and ') || 'no routes'}`;
+  return kinds.length < named.length ? { kinds, wrongKinds: { reason: 'InvalidRouteKinds', message } } : { kinds };
 }
 
+function readClientCheck(
+  { protocol, port, tls }: Listener,
+  gateway: Gateway,
+  grants: GatewayObjects['grants'],
+  cluster: ClusterView,
+): { check?: ClientCheck; refusal?: Fault; unresolved?: Fault | undefined } {
+  if (tls?.frontendValidation !== undefined)
+    return { refusal: { reason: 'UnsupportedValue', message: "Closed: move frontendValidation to the Gateway's tls.frontend" } };
+  const { frontend } = gateway.spec.tls ?? {};
+  const { validation } = frontend?.perPort?.find((one) => one.port === port)?.tls ?? frontend?.default ?? {};
+  if (validation === undefined || (protocol !== 'HTTPS' && (protocol !== 'TLS' || tls?.mode === 'Passthrough'))) return {};
+  const { pem, fault, refusal } = readAuthorities(gateway, validation.caCertificateRefs, grants, cluster);
+  if (refusal !== undefined) return { refusal, unresolved: fault };
+  return { check: { authorities: pem, isOptional: validation.mode === 'AllowInsecureFallback' }, unresolved: fault };
+}
+
+/** HTTPS and TLS share a port, since the handshake names the host. */
 function conflictOf(listener: Listener, all: readonly Listener[]): Fault | undefined {
-  const others = all.filter((one) => one !== listener && one.port === listener.port && one.protocol.startsWith('HTTP'));
-  if (others.some(({ protocol }) => protocol !== listener.protocol))
-    return { reason: 'ProtocolConflict', message: `Port ${listener.port} cannot take both HTTP and HTTPS` };
+  const family = ({ protocol }: Listener): string => protocol.replace('HTTPS', 'TLS');
+  const others = all.filter((one) => one !== listener && socketOf(one) === socketOf(listener) && KINDS.has(one.protocol));
+  const rival = others.find((one) => family(one) !== family(listener));
+  if (rival !== undefined)
+    return { reason: 'ProtocolConflict', message: `Port ${listener.port} cannot take both ${rival.protocol} and ${listener.protocol}` };
   const isTaken = others.some(({ hostname }) => hostname === listener.hostname);
-  return isTaken
-    ? { reason: 'HostnameConflict', message: 'Another listener has the same port and hostname' }
-    : undefined;
+  return isTaken ? { reason: 'HostnameConflict', message: 'Another listener has the same port and hostname' } : undefined;
 }

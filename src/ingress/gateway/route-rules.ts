@@ -4,6 +4,7 @@ import type { ClusterView } from '../plan/cluster-view.ts';
 import { escapeRegex } from '../plan/path-text.ts';
 import type { Backend, Filters, Match, ValueMatch } from '../plan/route-plan.ts';
 import { protocolOf, serviceServers } from '../plan/service-servers.ts';
+import type { BackendPolicies, ReadPolicy } from './backend-policies.ts';
 import {
   type BackendReference,
   type Fault,
@@ -27,12 +28,14 @@ export interface ReadMatch {
   readonly isBroken: boolean;
 }
 
-/** An HTTPRoute or GRPCRoute, apart from the Gateways that it is attached to. */
+/** A route of any kind, apart from the Gateways that it is attached to. */
 export interface ReadRoute {
   readonly route: GatewayRoute;
   readonly matches: readonly ReadMatch[];
   /** Sources, passwords and login, by the annotations that an Ingress would have. */
   readonly guards: Filters;
+  /** The BackendTLSPolicies that name its backends. */
+  readonly policies: readonly ReadPolicy[];
   readonly unresolved: Fault | undefined;
   /** Some rules cannot be followed. */
   readonly unsupported: Fault | undefined;
@@ -41,37 +44,23 @@ export interface ReadRoute {
 /** The specification's answer where a rule leads nowhere. */
 export const NOWHERE: Backend = { weight: 1, servers: [], statusWithoutServers: 500, protocol: 'http' };
 
+/** Where a route's references are looked up. */
+interface RouteContext {
+  readonly grants: readonly ReferenceGrant[];
+  readonly policies: BackendPolicies;
+  readonly cluster: ClusterView;
+}
+
 /** Reads a route's rules, and finds its backends and guards. */
-export function readRoute(route: GatewayRoute, grants: readonly ReferenceGrant[], cluster: ClusterView): ReadRoute {
+export function readRoute(route: GatewayRoute, context: RouteContext): ReadRoute {
   const isGrpc = route.kind === 'GRPCRoute';
   const faults: Fault[] = [];
+  const policies: ReadPolicy[] = [];
   const backendOf = (reference: BackendReference): Backend => {
-    const {
-      group = '',
-      kind = 'Service',
-      namespace = route.metadata?.namespace ?? '',
-      name,
-      port = 0,
-      weight = 1,
-    } = reference;
-    const broken = (reason: string, message: string): Backend => {
-      faults.push({ reason, message });
-      return { ...NOWHERE, weight, statusWithoutServers: isGrpc ? 503 : 500 };
-    };
-    if (group !== '' || kind !== 'Service')
-      return broken('InvalidKind', `A ${kind} cannot be served: only Services can`);
-    if (!isGranted(route, { kind, namespace, name }, grants))
-      return broken('RefNotPermitted', `No ReferenceGrant allows the use of ${namespace}/${name}`);
-    const found = serviceServers({ namespace, name, port }, cluster);
-    if (found.problem !== undefined) return broken('BackendNotFound', found.problem);
-    const protocol = isGrpc ? 'h2c' : (protocolOf(found) ?? 'http');
-    return {
-      weight,
-      servers: found.servers,
-      protocol,
-      serverName: [found.externalName ?? { variable: 'host' }],
-      ...headerFilters(reference.filters),
-    };
+    const read = readBackend(route, reference, context);
+    if (read.fault !== undefined) faults.push(read.fault);
+    policies.push(...read.policies);
+    return read.backend;
   };
   const { rules = isGrpc ? [] : [{}] } = route.spec;
   const matches = rules.flatMap((rule) => {
@@ -90,13 +79,38 @@ export function readRoute(route: GatewayRoute, grants: readonly ReferenceGrant[]
   if (unknown.includes('ExtensionRef'))
     faults.push({ reason: 'InvalidKind', message: 'No kind of ExtensionRef is supported' });
   const annotations = new Annotations(route.metadata?.annotations);
-  const guards = readGuards(annotations, { cluster, namespace: route.metadata?.namespace ?? '' });
-  const isClosed = annotations.unmet.length > 0;
+  const guards = readGuards(annotations, { cluster: context.cluster, namespace: route.metadata?.namespace ?? '' });
+  const needsHttp = !isGrpc && route.kind !== 'HTTPRoute' && (guards.passwords ?? guards.login) !== undefined;
+  const unmet = [...annotations.unmet, ...(needsHttp ? ['a password or login needs HTTP'] : [])];
+  const isClosed = unmet.length > 0;
   const message = isClosed
-    ? `Closed (503), since this cannot be followed: ${annotations.unmet.join(', ')}`
+    ? `Closed, since this cannot be followed: ${unmet.join(', ')}`
     : `Dropped Rule: rules with these filters answer 500: ${unknown.join(', ')}`;
   const unsupported = isClosed || unknown.length > 0 ? { reason: 'UnsupportedValue', message } : undefined;
-  return { route, matches, guards: isClosed ? { isClosed } : guards, unresolved: faults[0], unsupported };
+  return { route, matches, guards: isClosed ? { isClosed } : guards, policies, unresolved: faults[0], unsupported };
+}
+
+function readBackend(
+  route: GatewayRoute,
+  reference: BackendReference,
+  { grants, policies: known, cluster }: RouteContext,
+): { backend: Backend; policies: readonly ReadPolicy[]; fault?: Fault } {
+  const { group = '', kind = 'Service', namespace = route.metadata?.namespace ?? '', name, port = 0, weight = 1 } = reference;
+  const isGrpc = route.kind === 'GRPCRoute';
+  const nowhere = { ...NOWHERE, weight, statusWithoutServers: isGrpc ? 503 : 500 };
+  const broken = (reason: string, message: string) => ({ backend: nowhere, policies: [], fault: { reason, message } });
+  if (group !== '' || kind !== 'Service') return broken('InvalidKind', `A ${kind} cannot be served: only Services can`);
+  if (!isGranted(route, { kind, namespace, name }, grants))
+    return broken('RefNotPermitted', `No ReferenceGrant allows the use of ${namespace}/${name}`);
+  const found = serviceServers({ namespace, name, port, isUdp: route.kind === 'UDPRoute' }, cluster);
+  if (found.problem !== undefined) return broken('BackendNotFound', found.problem);
+  const protocol = isGrpc ? 'h2c' : (protocolOf(found) ?? 'http');
+  const backend: Backend = { weight, servers: found.servers, protocol, serverName: [found.externalName ?? { variable: 'host' }], ...headerFilters(reference.filters) };
+  const policies = route.kind === 'TCPRoute' || route.kind === 'UDPRoute' ? [] : known.of(namespace, name, found.portName);
+  if (policies.length === 0) return { backend, policies };
+  const check = policies[0]?.check;
+  if (check === undefined) return { backend: nowhere, policies };
+  return { backend: { ...backend, protocol: protocol === 'h2c' ? 'h2' : 'https', serverName: [check.hostname], check }, policies };
 }
 
 /** Exact paths first, then expressions, then the longest prefix; then a method, the most headers, the most query parameters. */

@@ -17,24 +17,27 @@ export class StatusWriter {
     this.#client = client;
   }
 
+  /** Gives whether it has asked the API. */
   async write<T extends KubeObject & { status?: object }>(
     resource: Resource<T>,
     object: T,
     status: object,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { uid = '' } = object.metadata ?? {};
     const text = JSON.stringify(status, (key, value: unknown) => (key === 'lastTransitionTime' ? undefined : value));
     const next = { ...object.status, ...status };
-    if (this.#written.get(uid) === text) return;
+    if (this.#written.get(uid) === text) return false;
+    const differs = !isDeepStrictEqual(next, object.status);
     try {
-      if (!isDeepStrictEqual(next, object.status))
+      if (differs)
         await this.#client.update(resource, { ...object, status: next }, { subresource: 'status', signal });
     } catch (error) {
-      if (isReason(error, 'Conflict') || isReason(error, 'NotFound')) return; // the change causes another round
+      if (isReason(error, 'Conflict') || isReason(error, 'NotFound')) return true; // the change causes another round
       throw error;
     }
     if (this.#written.size >= REMEMBERED_MAX) this.#written.clear();
     this.#written.set(uid, text);
+    return differs;
   }
 }

@@ -3,6 +3,7 @@ import { isGuarded, type Owner, type Problem, type Route, type RoutePlan } from 
 import type { Files, IngressEngine } from './engine.ts';
 import type { EngineOptions } from './frontend-section.ts';
 import { engineFiles } from './haproxy-config.ts';
+import { fixedText } from './words.ts';
 
 type Served = EngineOptions['certificates'][number];
 
@@ -44,7 +45,8 @@ export class Admission {
     const render = (count: number): Files => this.#render(plan, offer, parts.slice(0, count));
     const check = async (count: number): Promise<string | undefined> => {
       const files = render(count);
-      const text = JSON.stringify([...files]);
+      // The map of routes holds nothing that HAProxy could refuse.
+      const text = fixedText(files);
       const reason = text === this.#lastGood ? undefined : await this.#engine.check(files, signal);
       if (reason === undefined && count === parts.length) this.#lastGood = text;
       return reason;

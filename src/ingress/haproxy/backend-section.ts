@@ -1,50 +1,59 @@
 import { textHash } from '../../api/text-hash.ts';
 import { encodedPattern, escapeRegex } from '../plan/path-text.ts';
-import type { Backend, Cors, Filters, HeaderChange, Rewrite, Route } from '../plan/route-plan.ts';
-import { addUserList, identityRules, sourceRules } from './guard-rules.ts';
-import { answer, type ConfigFiles, formatted, formatText, has, IS, pathRegex, quoted } from './words.ts';
+import type { Backend, Cors, Filters, HeaderChange, Rewrite, ServerCheck } from '../plan/route-plan.ts';
+import { identityRules, sourceRules } from './guard-rules.ts';
+import { answer, type ConfigFiles, formatted, formatText, has, IS, pathRegex, quoted, routeField } from './words.ts';
 
-const NO_BACKEND: Backend = { weight: 1, servers: [], protocol: 'http' };
-const PROTOCOL_OPTIONS = {
-  http: '',
-  https: ' ssl verify none',
-  h2c: ' proto h2',
-  h2: ' ssl verify none alpn h2',
-} as const;
+const ALPN = { http: '', https: '', h2c: ' proto h2', h2: ' alpn h2' } as const;
 
-/** The section that serves one backend of a route. */
-export function backendName({ id }: Route, index: number): string {
-  return `${id}.${index}`;
+/** Where a share of a route's requests goes. */
+export interface Destination {
+  /** The name of the section. */
+  readonly backend: string;
+  /** Set where the section leaves the server to `txn.route`. */
+  readonly address?: string;
+  readonly port?: string;
 }
 
-/** Adds a section for each backend of the route, with the route's filters, and the sections that its guards need. */
-export function addBackends(config: ConfigFiles, route: Route, address: string): void {
-  const { id, filters, backends } = route;
-  if (filters.isClosed === true)
-    return config.section(`backend ${backendName(route, 0)}`, [
-      answer(503, 'This page is closed: its guard cannot be followed. An Event of the cluster says why.'),
-    ]);
-  if (filters.passwords !== undefined) addUserList(config, id, filters.passwords);
-  if (filters.login !== undefined) config.section(`backend ${id}.login`, serverLines(filters.login.backend, {}));
-  for (const [index, backend] of (backends.length === 0 ? [NO_BACKEND] : backends).entries()) {
-    const { redirectsToHttps = false, cors, rewrite, redirect, timeoutMs } = filters;
-    config.section(`backend ${backendName(route, index)}`, [
-      ...(redirectsToHttps ? [`http-request redirect scheme https code 308 if !${IS.https} !${IS.challenge}`] : []),
-      ...sourceRules(config, filters),
-      ...(cors === undefined ? [] : corsRules(config, cors)),
-      ...identityRules(config, id, filters, address),
-      ...(rewrite === undefined ? [] : rewriteRules(rewrite)),
-      ...(redirect === undefined
-        ? []
-        : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
-      ...[filters, backend].flatMap(({ requestHeaders = [], responseHeaders = [] }) => [
-        ...requestHeaders.map((change) => headerRule('http-request', change)),
-        ...responseHeaders.map((change) => headerRule('http-after-response', change)),
-      ]),
-      ...(timeoutMs === undefined ? [] : [`timeout server ${timeoutMs}ms`]),
-      ...serverLines(backend, filters),
-    ]);
+/**
+ * Adds the section that serves one backend of a route, with the route's filters. Routes with equal filters share it, since a
+ * single server is not written there: so most routes come and go by the map alone.
+ *
+ * @param engine the engine's own address
+ */
+export function addBackend(config: ConfigFiles, filters: Filters, backend: Backend, engine: string): Destination {
+  if (filters.isClosed === true) {
+    const text = 'This page is closed: its guard cannot be followed. An Event of the cluster says why.';
+    return { backend: config.shared('backend', [answer(503, text)]) };
   }
+  const { redirectsToHttps = false, cors, rewrite, redirect, timeoutMs, login, affinity } = filters;
+  const [, address, port] = (backend.servers.length === 1 && affinity === undefined && /^(.*):(\d+)$/.exec(backend.servers.join())) || [];
+  const isByMap = address !== undefined && port !== undefined && redirect === undefined;
+  const asked = login === undefined ? '' : config.shared('backend', serverLines(config, login.backend, {}), 'login');
+  const name = config.shared('backend', [
+    ...(redirectsToHttps ? [`http-request redirect scheme https code 308 if !${IS.https} !${IS.challenge}`] : []),
+    ...sourceRules(config, filters),
+    ...(cors === undefined ? [] : corsRules(config, cors)),
+    ...identityRules(config, asked, filters, engine),
+    ...(rewrite === undefined ? [] : rewriteRules(rewrite)),
+    ...(redirect === undefined ? [] : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
+    ...[filters, backend].flatMap(({ requestHeaders = [], responseHeaders = [] }) => [
+      ...requestHeaders.map((change) => headerRule('http-request', change)),
+      ...responseHeaders.map((change) => headerRule('http-after-response', change)),
+    ]),
+    ...(timeoutMs === undefined ? [] : [`timeout server ${timeoutMs}ms`]),
+    ...(isByMap ? [`http-request set-dst ${routeField('address')}`, `http-request set-dst-port ${routeField('port')}`] : []),
+    ...serverLines(config, isByMap ? { ...backend, servers: ['0.0.0.0:0'] } : backend, filters),
+  ]);
+  return isByMap ? { backend: name, address, port } : { backend: name };
+}
+
+/** A server's options for TLS. */
+export function tlsOptions(config: ConfigFiles, check: ServerCheck | undefined): string {
+  if (check === undefined) return ' ssl verify none';
+  const { hostname, authorities, identity } = check;
+  const file = authorities === undefined ? '@system-ca' : config.file(authorities, 'crt');
+  return ` ssl verify required ca-file ${file} verifyhost ${quoted(hostname)}${identity === undefined ? '' : ` crt ${config.file(identity, 'pem')}`}`;
 }
 
 function headerRule(phase: string, change: HeaderChange): string {
@@ -99,8 +108,8 @@ function corsRules(config: ConfigFiles, cors: Cors): string[] {
 }
 
 /** Servers are addresses and are not checked: one that is dead costs its own requests, and nothing at the start. */
-function serverLines(backend: Backend, { affinity, redirect }: Filters): string[] {
-  const { servers, protocol, serverName, statusWithoutServers = 503 } = backend;
+function serverLines(config: ConfigFiles, backend: Backend, { affinity, redirect }: Filters): string[] {
+  const { servers, protocol, serverName, check, statusWithoutServers = 503 } = backend;
   if (redirect !== undefined) return [];
   if (servers.length === 0)
     return [
@@ -109,8 +118,9 @@ function serverLines(backend: Backend, { affinity, redirect }: Filters): string[
         statusWithoutServers === 503 ? 'The Service behind this page has no pods.' : 'This page has no backend.',
       ),
     ];
-  const hasName = serverName !== undefined && (protocol === 'https' || protocol === 'h2');
-  const options = `${PROTOCOL_OPTIONS[protocol]}${hasName ? ' sni var(txn.server_name)' : ''}`;
+  const isTls = protocol === 'https' || protocol === 'h2';
+  const hasName = serverName !== undefined && isTls;
+  const options = `${isTls ? tlsOptions(config, check) : ''}${ALPN[protocol]}${hasName ? ' sni var(txn.server_name)' : ''}`;
   const attributes = affinity?.attributes.map((attribute) => ` attr ${quoted(attribute)}`).join('');
   const cookie = (server: string): string => (affinity === undefined ? '' : ` cookie ${textHash(server).toString(36)}`);
   return [

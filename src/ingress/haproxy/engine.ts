@@ -2,9 +2,13 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { exec, execAny } from '../../host/exec.ts';
 import { readFileIfThere, writeFileAtomic } from '../../host/file.ts';
-import { MAIN_FILE } from './words.ts';
+import type { Log } from '../../process/log.ts';
+import { ControlSocket } from './control-socket.ts';
+import { routeMetrics } from './route-metrics.ts';
+import { ACCESS_LOG_BYTES, fixedText, MAIN_FILE, ROUTE_MAP, ROUTE_TABLE } from './words.ts';
 
 /** A configuration: the text of each file by its name. */
 export type Files = ReadonlyMap<string, string>;
@@ -24,6 +28,11 @@ export interface HaproxyOptions {
   readonly savedFile: string;
   /** The folder, in memory, from which HAProxy reads. */
   readonly root?: string;
+  readonly log: Log;
+  /** The path of HAProxy's master socket. */
+  readonly socket?: string;
+  /** The memory that processes of earlier configurations may take, beside the latest of them. */
+  readonly oldBytesMax?: number;
   readonly program?: readonly string[];
   /** Starts HAProxy on the main file, or has it read that again; by its systemd unit unless set. */
   readonly reload?: (mainFile: string, signal: AbortSignal) => Promise<void>;
@@ -31,15 +40,23 @@ export interface HaproxyOptions {
 
 const UNIT = 'bramble-ingress.service';
 const UNIT_FILE = `/opt/bramble/systemd/${UNIT}`;
+const SOCKET = '/run/bramble-ingress/master.sock';
+/** Leaves the unit's limit room for two current processes. */
+const OLD_BYTES_MAX = 80 << 20;
+/** The end of the access log of earlier processes, beside the configurations. */
+const EARLIER_LOG = 'earlier.log';
+const START_MS = 60_000;
 const CHECK_MS = 60_000;
 const REASON_LENGTH_MAX = 400;
 
 /** HAProxy in a unit of its own, so that it serves on while Bramble's parts restart. */
 export class Haproxy implements IngressEngine {
   readonly #options: Required<HaproxyOptions>;
+  readonly #control: ControlSocket;
 
   constructor(options: HaproxyOptions) {
-    this.#options = { root: '/run/bramble/ingress', program: ['/usr/sbin/haproxy'], reload: reloadUnit, ...options };
+    this.#options = { root: '/run/bramble/ingress', program: ['/usr/sbin/haproxy'], reload: reloadUnit, socket: SOCKET, oldBytesMax: OLD_BYTES_MAX, ...options };
+    this.#control = new ControlSocket(this.#options.socket);
   }
 
   async check(files: Files, signal: AbortSignal): Promise<string | undefined> {
@@ -89,26 +106,67 @@ export class Haproxy implements IngressEngine {
     return existsSync(this.#options.savedFile);
   }
 
+  /** The latest requests, one a line, oldest first. */
+  async accessLog(signal: AbortSignal): Promise<string> {
+    const timeOf = (seconds: string): string => new Date(Math.round(Number(seconds) * 1000)).toISOString();
+    return (await this.#rawLog(signal)).replaceAll(/^\d{1,12}\.\d+/gm, timeOf);
+  }
+
+  async #rawLog(signal: AbortSignal): Promise<string> {
+    const earlier = (await readFileIfThere(join(this.#options.root, EARLIER_LOG))) ?? '';
+    const all = earlier + (await this.#show('events access', signal)).replace(/^\n|(?<=\n)\n+$/g, '');
+    return all.length > ACCESS_LOG_BYTES ? all.slice(all.indexOf('\n', all.length - ACCESS_LOG_BYTES) + 1) : all;
+  }
+
+  /** The counters of each route since the last reload, in Prometheus' text format. */
+  async metrics(signal: AbortSignal): Promise<string> {
+    return routeMetrics(await this.#show(`table ${ROUTE_TABLE}`, signal));
+  }
+
+  /** Empty while HAProxy does not run. */
+  async #show(what: string, signal: AbortSignal): Promise<string> {
+    return this.#control.exists ? this.#control.ask(`show ${what}`, signal).catch(() => '') : '';
+  }
+
   async #start(files: Files, signal: AbortSignal): Promise<void> {
-    const { root, reload } = this.#options;
-    const version = createHash('sha256')
-      .update(JSON.stringify([...files]))
-      .digest('hex')
-      .slice(0, 16);
+    const { root } = this.#options;
+    const version = hashOf(JSON.stringify([...files]));
+    // The running process tells by its description whether it differs from these files in more than the map.
+    const description = hashOf(fixedText(files));
     const before = existsSync(root) ? await readdir(root) : [];
-    await writeAll(join(root, version), files);
+    await writeAll(join(root, version), new Map(files).set(MAIN_FILE, `${files.get(MAIN_FILE)}global\n  description ${description}\n`));
     await rm(join(root, 'next'), { force: true });
     await symlink(version, join(root, 'next'));
     await rename(join(root, 'next'), join(root, 'current'));
+    if ((await this.#control.description(signal)) !== description) await this.#reload(description, signal);
+    else if (files.get(MAIN_FILE)?.includes(ROUTE_MAP) === true)
+      await this.#control.replaceRoutes(files.get(ROUTE_MAP) ?? '', signal);
+    for (const old of before) if (!['current', version, EARLIER_LOG].includes(old)) await rm(join(root, old), { recursive: true, force: true });
+  }
+
+  async #reload(description: string, signal: AbortSignal): Promise<void> {
+    const { root, reload, oldBytesMax, log } = this.#options;
+    const logSoFar = await this.#rawLog(signal);
     await reload(join(root, 'current', MAIN_FILE), signal);
-    for (const old of before)
-      if (old !== 'current' && old !== version) await rm(join(root, old), { recursive: true, force: true });
+    const untilMs = performance.now() + START_MS;
+    while ((await this.#control.description(signal)) !== description) {
+      if (performance.now() > untilMs) throw new Error(`HAProxy has not taken its configuration: "journalctl -u ${UNIT}" says why`);
+      await sleep(20, undefined, { signal });
+    }
+    await writeFile(join(root, EARLIER_LOG), logSoFar, { mode: 0o600 });
+    const connections = await this.#control.limitOldProcesses(oldBytesMax, signal);
+    if (connections > 0) log.warn('ended connections of earlier configurations to free memory', { connections });
   }
 }
 
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 32);
+}
+
+/** A unit without the socket does not run, or was started by a release whose unit had none. */
 async function reloadUnit(_mainFile: string, signal: AbortSignal): Promise<void> {
-  await exec(['systemctl', 'link', '--runtime', '--quiet', UNIT_FILE], { signal });
-  await exec(['systemctl', 'reload-or-restart', UNIT], { signal });
+  const start = [['link', '--runtime', '--quiet', '--no-reload', UNIT_FILE], ['daemon-reload'], ['restart', UNIT]];
+  for (const words of existsSync(SOCKET) ? [['reload-or-restart', UNIT]] : start) await exec(['systemctl', ...words], { signal });
 }
 
 async function writeAll(folder: string, files: Files): Promise<void> {

@@ -1,7 +1,8 @@
-import { canonicalPath, decodedPattern, withSlash } from '../plan/path-text.ts';
-import { type Frontend, isGuarded, type Route, type ValueMatch } from '../plan/route-plan.ts';
-import { backendName } from './backend-section.ts';
-import { answer, type ConfigFiles, has, IS, pathRegex, quoted } from './words.ts';
+import type { Backend, Frontend, Route } from '../plan/route-plan.ts';
+import { addBackend } from './backend-section.ts';
+import { NO_HOST, NO_ROUTE, type Ranked, routeRules } from './route-rules.ts';
+import { addStreams } from './stream-sections.ts';
+import { answer, type ConfigFiles, DICE, diceBounds, has, IS, ownerLabel, quoted, ROUTE_MAP, ROUTE_TABLE, routeField, routeValue } from './words.ts';
 
 /** Settings that all frontends share. */
 export interface EngineOptions {
@@ -14,62 +15,75 @@ export interface EngineOptions {
   readonly trustedProxies?: readonly string[];
 }
 
-/** A route with its place in the order of precedence: the lowest rank that matches wins. */
-interface Ranked extends Route {
-  readonly rank: number;
-}
-
-/** The variables that hold one reading of the path, and the one that gets the best rank for it. */
-interface Reading {
-  readonly path: string;
-  readonly text: string;
-  readonly rank: string;
-  readonly ignoresCase: boolean;
-}
-
-const STRICT: Reading = { path: 'path', text: 'text', rank: 'rank', ignoresCase: false };
-/** The most generous reading that apps have: any case, `;parameters` dropped, a backslash for a slash. */
-const LOOSE: Reading = { path: 'loose_path', text: 'loose_text', rank: 'guard_rank', ignoresCase: true };
-const NO_RANK = 1_000_000_000;
 /** As nginx. Encoded, it still fits a buffer. */
 const PATH_BYTES_MAX = 8192;
 const PROXY_HOPS_MAX = 3;
-const DICE = 1_000_000;
-const NO_HOST = '_';
+const NO_BACKEND: Backend = { weight: 1, servers: [], protocol: 'http' };
+/** Queries are left out, since they may hold tokens. */
+const LOG_FORMAT = `%Ts.%ms %[var(txn.client)] %[${routeField('owner')}] %{+Q,+E}[var(txn.host)] %HM %{+Q,+E}HPO %ST %B %Ta`;
 
-/** Adds the section that takes requests in, and gives each to the backend of its route. */
-export function addFrontend(
-  config: ConfigFiles,
-  frontend: Frontend,
-  own: readonly Route[],
-  options: EngineOptions,
-): void {
-  const routes = own.filter(({ isFallback }) => isFallback !== true).map((route, rank) => ({ ...route, rank }));
+/** Adds the sections that take requests in at one frontend's ports, and those of its routes' backends. */
+export function addFrontend(config: ConfigFiles, frontend: Frontend, own: readonly Route[], options: EngineOptions): void {
+  const lines = binds(config, frontend, options);
+  if (lines.length === 0) return;
+  const shares = new Set<string>();
+  const valueOf = (route: Route, rank: number): string => addRoute(config, { ...route, rank }, shares, options.address);
+  const hosts = Map.groupBy(own.filter(({ isFallback }) => isFallback !== true), ({ host }) => host);
+  const routes = [...hosts.values()].flatMap((all) => all.map((route, rank): Ranked => ({ ...route, rank, value: valueOf(route, rank) })));
   const fallback = own.find(({ isFallback }) => isFallback === true);
+  const isLost = `{ var(txn.route) -m str ${NO_ROUTE} }`;
+  const fallbackRules = fallback === undefined ? [] : [`http-request set-var(txn.route) str(${valueOf(fallback, 0)}) if ${isLost}`];
   config.section(`frontend ${frontend.id}`, [
-    ...binds(config, frontend, options),
+    ...lines,
+    'log ring@access local0',
+    `log-format ${quoted(LOG_FORMAT)}`,
     ...clientRules(config, frontend, options.trustedProxies ?? []),
     ...PATH_RULES,
-    ...hostRules(config, frontend, routes),
-    ...rankRules(config, routes, STRICT),
-    ...looseRules(config, routes),
-    ...(options.thumbprint === undefined ? [] : [challengePage(config, routes, options.thumbprint)]),
-    ...(fallback === undefined
-      ? [`${answer(404, 'No route of this cluster is for this host and path.')} if { var(txn.rank) -m int ${NO_RANK} }`]
-      : [`default_backend ${backendName(fallback, 0)}`]),
-    ...backendRules(config, routes),
+    ...hostRules(config, frontend, [...hosts.keys()]),
+    ...misdirectionRules(config, frontend),
+    ...routeRules(config, frontend.id, routes),
+    ...(options.thumbprint === undefined ? [] : [challengePage(options.thumbprint)]),
+    ...fallbackRules,
+    `http-request track-sc0 ${routeField('owner')} table ${ROUTE_TABLE}`,
+    `${answer(404, 'No route of this cluster is for this host and path.')} if ${isLost}`,
+    ...(shares.size === 0 ? [] : [`http-request set-var(txn.dice) rand(${DICE})`, ...shares]),
+    `use_backend %[${routeField('backend')}]`,
   ]);
 }
 
-function binds(config: ConfigFiles, { id, ports }: Frontend, { address, certificates }: EngineOptions): string[] {
-  const lines = certificates
-    .filter(({ frontend }) => frontend === id)
-    .toSorted((a, b) => Number(b.host === '') - Number(a.host === ''))
-    // `!*`: the default certificate takes no host by the names that it holds.
-    .map(({ host, pem }) => `${config.file(pem, 'pem')} ${host === '' ? '!*' : host}`);
-  return ports.map(({ port, isTls }) =>
-    isTls ? `bind ${address}:${port} ssl crt-list ${config.list(lines)} alpn h2,http/1.1` : `bind ${address}:${port}`,
-  );
+/** Adds the route's backends, and gives its text for `txn.route`. Rules that pick one of several backends go to `shares`. */
+function addRoute(config: ConfigFiles, route: Route & { rank: number }, shares: Set<string>, engine: string): string {
+  const { rank, filters, match, backends } = route;
+  // cert-manager's routes answer their own challenges.
+  const about = { rank, owner: ownerLabel(route.owner), takesChallenges: Number(/^\/\\?\.well-known\/acme-challenge\/./.test(match.path)) };
+  const valueOf = (backend: Backend): string => routeValue({ ...about, ...addBackend(config, filters, backend, engine) });
+  if (backends.length <= 1) return valueOf(backends[0] ?? NO_BACKEND);
+  const [values, bounds] = [backends.map(valueOf), diceBounds(backends)];
+  const value = routeValue({ ...about, backend: config.nameOf(JSON.stringify([values, bounds]), 'shares') });
+  for (const [index, own] of values.entries())
+    shares.add(`http-request set-var(txn.route) str(${own}) if { var(txn.route) -m str ${value} } { var(txn.dice) -m int lt ${bounds[index]} }`);
+  return value;
+}
+
+/** The lines by which HTTP comes in; none for a port that has streams alone. */
+function binds(config: ConfigFiles, frontend: Frontend, { address, certificates }: EngineOptions): string[] {
+  const { id, ports, streams, clientCheck } = frontend;
+  const tls = (): string => {
+    const lines = certificates
+      .filter((one) => one.frontend === id)
+      .toSorted((a, b) => Number(b.host === '') - Number(a.host === ''))
+      // `!*`: the default certificate takes no host by the names that it holds.
+      .map(({ host, pem }) => `${config.file(pem, 'pem')} ${host === '' ? '!*' : host}`);
+    const verify = clientCheck?.isOptional === true ? 'optional ca-ignore-err all crt-ignore-err all' : 'required';
+    const clients = clientCheck === undefined ? '' : ` ca-file ${config.file(clientCheck.authorities, 'crt')} verify ${verify}`;
+    return `ssl crt-list ${config.list(lines)}${clients}`;
+  };
+  return ports.flatMap(({ port, isTls, isUdp }) => {
+    if (isUdp === true) return [];
+    const binding = { socket: `${address}:${port}`, tls: isTls ? tls() : '' };
+    const line = streams === undefined ? `bind ${binding.socket} ${binding.tls}`.trim() : addStreams(config, frontend, binding);
+    return line === undefined ? [] : `${line}${isTls ? ' alpn h2,http/1.1' : ''}`;
+  });
 }
 
 /** Finds out who asks and how, and tells the app. A client's own word on that is replaced. */
@@ -116,119 +130,50 @@ const PATH_RULES = [
   `http-request set-path %[var(txn.sent)] if ${has('sent')}`,
 ];
 
-/** Sets `txn.site` to the most specific host that has routes. */
-function hostRules(config: ConfigFiles, { hasDeepWildcards }: Frontend, routes: readonly Route[]): string[] {
-  const hosts = [...new Set(routes.map(({ host }) => host))];
-  const map = (all: readonly string[]): string => config.map(all.map((host) => `${host.replace(/^\*/, '')} ${host}`));
-  const wildcards = map(hosts.filter((host) => host.startsWith('*')).toSorted((a, b) => b.length - a.length));
+/** Sets `txn.site` to the most specific host that has routes. A host that is spelled as in its route needs no reading. */
+function hostRules(config: ConfigFiles, { id, hasDeepWildcards }: Frontend, hosts: readonly string[]): string[] {
+  for (const host of hosts) if (/^[^*]/.test(host)) config.entry(`host|${id}|${host}`, host);
+  const site = (variable: string): string => `http-request set-var(txn.site) str(host|${id}|),concat(,txn.${variable}),map_str(${ROUTE_MAP})`;
+  const wildcards = endings(config, hosts);
   const wildcard = hasDeepWildcards ? `map_end(${wildcards})` : `regsub(^[^.]*,),map_str(${wildcards})`;
   const wellFormed = quoted(String.raw`^(([-\w]+\.)*[-\w]+\.?|\[[\da-fA-F:.]+\]|)(:\d*)?$`);
   return [
-    `${answer(400, 'The host cannot be read.')} unless { var(txn.authority) -m reg ${wellFormed} }`,
-    `http-request set-var(txn.host) ${quoted(String.raw`var(txn.authority),lower,regsub(\.?:\d*$,),rtrim(.)`)}`,
-    `http-request set-var(txn.site) var(txn.host),map_str(${map(hosts.filter((host) => /^[^*]/.test(host)))})`,
-    `http-request set-var(txn.site) var(txn.host),${wildcard} if !${has('site')}`,
-    `http-request set-var(txn.site) str(${NO_HOST}) if !${has('site')}`,
+    site('authority'),
+    'http-request set-var(txn.host) var(txn.site)',
+    `${answer(400, 'The host cannot be read.')} if !${has('site')} !{ var(txn.authority) -m reg ${wellFormed} }`,
+    ...[
+      `http-request set-var(txn.host) ${quoted(String.raw`var(txn.authority),lower,regsub(\.?:\d*$,),rtrim(.)`)}`,
+      site('host'),
+      `http-request set-var(txn.site) var(txn.host),${wildcard}`,
+      `http-request set-var(txn.site) str(${NO_HOST})`,
+    ].map((rule) => `${rule} if !${has('site')}`),
   ];
 }
 
-/** Routes by path alone are looked up in maps, at a cost that does not grow with their number; each other one is a rule. */
-function rankRules(config: ConfigFiles, routes: readonly Ranked[], reading: Reading): string[] {
-  const maps = { exact: new Map<string, number>(), prefix: new Map<string, number>() };
-  const rules: string[] = [];
-  for (const route of routes) {
-    const { type, path: _path, ...conditions } = route.match;
-    if (type === 'regex' || Object.keys(conditions).length > 0) {
-      const isBetter = `{ var(txn.${reading.rank}) -m int gt ${route.rank} }`;
-      rules.push(
-        `http-request set-var(txn.${reading.rank}) int(${route.rank}) if ${conditionOf(route, reading)} ${isBetter}`,
-      );
-      continue;
-    }
-    const key = keyOf(route, reading);
-    // A map finds the longest path, so a route that an earlier prefix covers must stay out of it.
-    const isCovered = Array.from(withSlash(key).matchAll(/\//g)).some(({ index }) =>
-      maps.prefix.has(withSlash(key).slice(0, index + 1)),
-    );
-    if (!isCovered && !maps[type].has(key)) maps[type].set(key, route.rank);
-  }
-  const file = (map: ReadonlyMap<string, number>): string => config.map(Array.from(map, (entry) => entry.join(' ')));
-  const key = `var(txn.site),concat(|,txn.${reading.path})${reading.ignoresCase ? ',lower' : ''}`;
+/** Adds a map from the ending of each wildcard among the hosts to that wildcard, the longest first. */
+function endings(config: ConfigFiles, hosts: readonly string[]): string {
+  const wildcards = hosts.filter((host) => host.startsWith('*')).toSorted((a, b) => b.length - a.length || (a < b ? -1 : 1));
+  return config.map(wildcards.map((host) => `${host.slice(1)} ${host}`));
+}
+
+/** A browser reuses a connection for every host of its certificate. 421 makes it open another (RFC 9110 section 15.5.20). */
+function misdirectionRules(config: ConfigFiles, { listenerHosts }: Frontend): string[] {
+  if (listenerHosts === undefined) return [];
+  const names = config.map(listenerHosts.filter((host) => /^[^*]/.test(host)).map((host) => `${host} ${host}`));
+  const find = (variable: string, name: string): string[] => [
+    `http-request set-var(txn.${variable}) ${name},map_str(${names})`,
+    `http-request set-var(txn.${variable}) ${name},map_end(${endings(config, listenerHosts)},${NO_HOST}) if !${has(variable)}`,
+  ];
+  const isKnown = listenerHosts.includes('') ? '' : ` !{ var(txn.listener) -m str ${NO_HOST} }`;
   return [
-    `http-request set-var(txn.${reading.rank}) ${key},map_str_int(${file(maps.exact)})`,
-    `http-request set-var(txn.${reading.rank}) ${key},concat(/),map_beg_int(${file(maps.prefix)},${NO_RANK}) if !${has(reading.rank)}`,
-    ...(rules.length === 0 ? [] : [`http-request set-var(txn.${reading.text}) var(txn.path) if !${has(reading.text)}`]),
-    ...rules,
+    ...find('listener', 'var(txn.host)'),
+    ...find('greeted', 'ssl_fc_sni,lower'),
+    `${answer(421, 'This connection is for another host.')} if ${has('greeted')} !{ var(txn.listener),strcmp(txn.greeted) eq 0 }${isKnown}`,
   ];
 }
 
-function keyOf({ host, match: { type, path } }: Route, { ignoresCase }: Reading): string {
-  const key = `${host || NO_HOST}|${type === 'prefix' ? withSlash(canonicalPath(path)) : canonicalPath(path)}`;
-  return ignoresCase ? key.toLowerCase() : key;
-}
-
-function conditionOf({ host, match }: Route, reading: Reading): string {
-  const { type, path, method, headers = [], queries = [] } = match;
-  const flags = reading.ignoresCase ? '-i --' : '--';
-  const byPath = {
-    regex: `{ var(txn.${reading.text}) -m reg -- ${pathRegex(decodedPattern(path))} }`,
-    exact: `{ var(txn.${reading.path}) -m str ${flags} ${quoted(canonicalPath(path))} }`,
-    prefix: `{ var(txn.${reading.path}),concat(/) -m beg ${flags} ${quoted(withSlash(canonicalPath(path)))} }`,
-  };
-  const byValue = (fetch: string, { value, isRegex }: ValueMatch): string =>
-    `{ ${quoted(fetch)} -m ${isRegex ? 'reg' : 'str'} -- ${quoted(isRegex ? `^(?:${value})$` : value)} }`;
-  return [
-    `{ var(txn.site) -m str -- ${quoted(host || NO_HOST)} }`,
-    byPath[type],
-    ...(method === undefined ? [] : [`{ method ${quoted(method)} }`]),
-    ...headers.map((header) => byValue(`req.fhdr("${header.name}")`, header)),
-    ...queries.map((query) => byValue(`url_param("${query.name}",&),url_dec(1)`, query)),
-  ].join(' ');
-}
-
-/** Refuses a request that some app would read as a guarded page, when the strict reading has led past that guard. */
-function looseRules(config: ConfigFiles, routes: readonly Ranked[]): string[] {
-  const open = new Set(
-    routes.filter((route) => !isGuarded(route) && route.match.type !== 'regex').map((route) => keyOf(route, STRICT)),
-  );
-  const spellings = Map.groupBy(open, (key) => key.toLowerCase());
-  // An open route that differs by case alone shows that the app tells the two apart.
-  const differsByCase = (route: Route): boolean =>
-    spellings.get(keyOf(route, LOOSE))?.some((key) => key !== keyOf(route, STRICT)) === true;
-  const guarded = routes.filter((route) => isGuarded(route) && !differsByCase(route));
-  if (guarded.length === 0) return [];
-  return [
-    `http-request set-var(txn.loose_path) var(txn.path) if !${has('loose_path')}`,
-    ...rankRules(config, guarded, LOOSE),
-    `${answer(403, 'This is another spelling of a guarded path.')} if { var(txn.guard_rank),sub(txn.rank) -m int lt 0 }`,
-  ];
-}
-
-/** A page for every challenge, except those that a route sends elsewhere, as cert-manager does. */
-function challengePage(config: ConfigFiles, routes: readonly Ranked[], thumbprint: string): string {
-  const others = routes.filter(({ match }) => /^\/\\?\.well-known\/acme-challenge\/./.test(match.path));
-  const isOurs = `!{ var(txn.rank) -m int -f ${config.list(others.map(({ rank }) => String(rank)))} }`;
+/** A page for every challenge, except those that a route sends elsewhere. */
+function challengePage(thumbprint: string): string {
   const page = `lf-string ${quoted(`%[path,field(4,/)].${thumbprint}`)}`;
-  return `http-request return status 200 content-type text/plain ${page} if ${IS.challenge} { path_reg ^/[^/]+/[^/]+/[-_A-Za-z0-9]+$ } ${isOurs}`;
-}
-
-function backendRules(config: ConfigFiles, routes: readonly Ranked[]): string[] {
-  const shared = routes
-    .filter(({ backends }) => backends.length > 1)
-    .flatMap((route) => {
-      const total = route.backends.reduce((sum, { weight }) => sum + weight, 0);
-      let below = 0;
-      return route.backends.map(({ weight }, index) => {
-        below += weight;
-        const share = `{ var(txn.dice) -m int lt ${Math.round((below / total) * DICE)} }`;
-        return `use_backend ${backendName(route, index)} if { var(txn.rank) -m int ${route.rank} } ${share}`;
-      });
-    });
-  const names = config.map(routes.map((route) => `${route.rank} ${backendName(route, 0)}`));
-  return [
-    `http-request set-var(txn.backend) var(txn.rank),map_str(${names})`,
-    ...(shared.length === 0 ? [] : [`http-request set-var(txn.dice) rand(${DICE})`]),
-    ...shared,
-    `use_backend %[var(txn.backend)] if ${has('backend')}`,
-  ];
+  return `http-request return status 200 content-type text/plain ${page} if ${IS.challenge} { path_reg ^/[^/]+/[^/]+/[-_A-Za-z0-9]+$ } !{ ${routeField('takesChallenges')} -m str 1 }`;
 }

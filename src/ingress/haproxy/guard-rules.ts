@@ -26,12 +26,12 @@ export function sourceRules(config: ConfigFiles, filters: Filters): string[] {
     : [...rules, `${FORBIDDEN} unless ${isIn(allowedSources)}`];
 }
 
-/** Rules that ask for a password, a login, or both. The sections `ID.users` and `ID.login` must exist. */
-export function identityRules(config: ConfigFiles, id: string, filters: Filters, address: string): string[] {
+/** Rules that ask for a password, a login, or both. @param asked the section that leads to the login service */
+export function identityRules(config: ConfigFiles, asked: string, filters: Filters, address: string): string[] {
   const { passwords, login, isAnyGuardEnough = false } = filters;
   const mayFallBack = isAnyGuardEnough && login !== undefined;
   return [
-    ...(passwords === undefined ? [] : passwordRules(config, id, passwords)),
+    ...(passwords === undefined ? [] : passwordRules(config, passwords)),
     ...(passwords === undefined
       ? []
       : [
@@ -39,22 +39,15 @@ export function identityRules(config: ConfigFiles, id: string, filters: Filters,
             ? `http-request set-var(txn.passed) bool(1) if ${has('has_password')}`
             : askForPassword(passwords),
         ]),
-    ...(login === undefined ? [] : loginRules(id, login, address)),
+    ...(login === undefined ? [] : loginRules(asked, login, address)),
     // The password is the engine's, not the app's. A login service may have put its own header there.
     ...(passwords === undefined || login !== undefined ? [] : ['http-request del-header Authorization']),
   ];
 }
 
-/** Adds the users whose hashes HAProxy checks itself. */
-export function addUserList(config: ConfigFiles, id: string, { users }: Passwords): void {
-  const own = users.filter(({ scheme }) => scheme === 'crypt');
-  config.section(
-    `userlist ${id}.users`,
-    own.map(({ name, hash }) => `user ${quoted(name)} password ${quoted(hash)}`),
-  );
-}
-
-function passwordRules(config: ConfigFiles, id: string, { users }: Passwords): string[] {
+function passwordRules(config: ConfigFiles, { users }: Passwords): string[] {
+  // HAProxy checks these hashes itself.
+  const own = config.shared('userlist', users.filter(({ scheme }) => scheme === 'crypt').map(({ name, hash }) => `user ${quoted(name)} password ${quoted(hash)}`));
   const hex = (text: string): string => Buffer.from(text).toString('hex').toUpperCase();
   const map = config.map(
     users.map(
@@ -64,7 +57,7 @@ function passwordRules(config: ConfigFiles, id: string, { users }: Passwords): s
   return [
     `http-request set-var(txn.user) http_auth_user,hex,map_str(${map})`,
     `http-request lua.check_password if ${has('user')} !${has('passed')}`,
-    `http-request set-var(txn.has_password) bool(1) if ${has('needs_crypt')} { http_auth(${id}.users) }`,
+    `http-request set-var(txn.has_password) bool(1) if ${has('needs_crypt')} { http_auth(${own}) }`,
     `http-request lua.remember_password if ${has('has_password')}`,
   ];
 }
@@ -74,7 +67,7 @@ function askForPassword({ realm }: Passwords): string {
   return `${answer(401, 'This page needs a password.')} hdr WWW-Authenticate ${challenge} if !${has('has_password')} !${has('passed')}`;
 }
 
-function loginRules(id: string, { method, authority, uri, signIn, headers }: Login, address: string): string[] {
+function loginRules(asked: string, { method, authority, uri, signIn, headers }: Login, address: string): string[] {
   const names = headers.map((name) => name.toLowerCase());
   // The service must still see these two; the script replaces them with those of its answer.
   const identities = names.filter((name) => name !== 'authorization' && name !== 'cookie');
@@ -88,7 +81,7 @@ function loginRules(id: string, { method, authority, uri, signIn, headers }: Log
     ),
     `http-request set-var-fmt(txn.login_authority) ${formatted(authority)}`,
     `http-request set-var-fmt(txn.login_uri) ${formatted(uri)}`,
-    `http-request lua.ask_login ${loginSocket(address)} ${id}.login ${quoted(method)} ${quoted(`,${names.join()}`)} if !${has('passed')}`,
+    `http-request lua.ask_login ${loginSocket(address)} ${asked} ${quoted(method)} ${quoted(`,${names.join()}`)} if !${has('passed')}`,
     ...Array.from({ length: LOGIN_COOKIES_MAX }, (_, index) => `cookie${index + 1}`).map(
       (cookie) => `http-after-response add-header Set-Cookie %[var(txn.${cookie})] if ${has(cookie)}`,
     ),

@@ -1,9 +1,9 @@
 import type { RoutePlan } from '../plan/route-plan.ts';
-import { addBackends } from './backend-section.ts';
 import { ENGINE_SCRIPT } from './engine-script.ts';
 import { addFrontend, type EngineOptions } from './frontend-section.ts';
 import { LOGIN_HEADER, loginSocket } from './guard-rules.ts';
-import { ConfigFiles, MAIN_FILE } from './words.ts';
+import { COLUMNS } from './route-metrics.ts';
+import { ACCESS_LOG_BYTES, ConfigFiles, ROUTE_TABLE } from './words.ts';
 
 /** Room for the headers of one message, as nginx has for a request. */
 const HEADER_BYTES = 32 << 10;
@@ -19,6 +19,7 @@ const DEFAULTS = [
   'timeout client 1h',
   'timeout server 1h',
   'timeout tunnel 24h',
+  'option dontlognull',
   'option redispatch',
   'option http-keep-alive',
 ];
@@ -38,9 +39,8 @@ export function engineFiles(
     'user haproxy',
     'group haproxy',
     'chroot /var/lib/haproxy',
-    // After a change the old process serves its open connections to their end. Beyond a few such, the oldest is ended.
-    'hard-stop-after 12h',
-    'mworker-max-reloads 8',
+    // A shared cache would let a client resume at a port with client certificates what it began at another.
+    ...(frontends.some(({ clientCheck }) => clientCheck !== undefined) ? ['tune.ssl.cachesize 0'] : []),
     'ssl-default-bind-options ssl-min-ver TLSv1.2',
     // HAProxy's own HTTP client is not used, and would load all of the system's authorities at each start.
     'httpclient.ssl.verify none',
@@ -49,7 +49,9 @@ export function engineFiles(
     'tune.http.maxhdr 512',
     `lua-load ${config.file(ENGINE_SCRIPT, 'lua')}`,
   ]);
+  config.section('ring access', ['format raw', 'maxlen 1024', `size ${ACCESS_LOG_BYTES}`]);
   config.section('defaults', DEFAULTS);
+  config.section(`backend ${ROUTE_TABLE}`, [`stick-table type string len 200 size 10k store ${COLUMNS}`]);
   for (const frontend of frontends)
     addFrontend(
       config,
@@ -64,6 +66,5 @@ export function engineFiles(
       'http-request set-var(txn.host) req.hdr(host),field(1,:)',
       `use_backend %[req.hdr(${LOGIN_HEADER})]`,
     ]);
-  for (const route of routes) addBackends(config, route, options.address);
-  return new Map([[MAIN_FILE, config.text], ...config.files]);
+  return config.files;
 }

@@ -1,9 +1,16 @@
-import type { Template, Variable } from '../plan/route-plan.ts';
+import { textHash } from '../../api/text-hash.ts';
+import type { Backend, Owner, Template, Variable } from '../plan/route-plan.ts';
 
 /** Turns users' text into single words of HAProxy's configuration. No such text reaches the configuration in another way. */
 
 /** The file that names all others. */
 export const MAIN_FILE = 'haproxy.cfg';
+/** The file with hosts, paths and the addresses that they lead to. HAProxy takes a new one while it runs. */
+export const ROUTE_MAP = 'routes.map';
+/** The table that counts requests by owner. */
+export const ROUTE_TABLE = 'routes';
+/** The access log is a ring in memory, with room for some 4,000 requests. */
+export const ACCESS_LOG_BYTES = 512 << 10;
 
 const VARIABLES: Readonly<Record<Variable, string>> = {
   scheme: '%[var(txn.scheme)]',
@@ -55,14 +62,61 @@ export function has(variable: string): string {
   return `{ var(txn.${variable}) -m found }`;
 }
 
-/** Lines and the files that they name, gathered for one configuration. */
+/** The fields of `txn.route`, between bars. */
+const ROUTE_FIELDS = ['rank', 'backend', 'owner', 'address', 'port', 'takesChallenges'] as const;
+
+/** The text of `txn.route`. */
+export function routeValue(fields: Readonly<Partial<Record<(typeof ROUTE_FIELDS)[number], string | number>>>): string {
+  return ROUTE_FIELDS.map((name) => fields[name] ?? '-').join('|');
+}
+
+/** The expression that reads one field of it. */
+export function routeField(name: (typeof ROUTE_FIELDS)[number], variable = 'route'): string {
+  return `var(txn.${variable}),field(${ROUTE_FIELDS.indexOf(name) + 1},|)`;
+}
+
+/** The owner in the access log and the metrics. */
+export function ownerLabel({ kind, namespace, name }: Owner): string {
+  return `${kind}/${namespace}/${name}`.replaceAll(/[^-./\w]/g, '_');
+}
+
+/** Weighted backends share the numbers below this one. */
+export const DICE = 1_000_000;
+
+/** For each backend, the number that ends its share. */
+export function diceBounds(backends: readonly Backend[]): number[] {
+  const total = backends.reduce((sum, { weight }) => sum + weight, 0);
+  let below = 0;
+  return backends.map(({ weight }) => Math.round(((below += weight) / total) * DICE));
+}
+
+/**
+ * Lines and the files that they name, gathered for one configuration. Names come from contents, so that a route which comes or
+ * goes leaves the rest of the text as it was.
+ */
 export class ConfigFiles {
-  readonly files = new Map<string, string>();
+  readonly #files = new Map<string, string>();
   readonly #sections: string[] = [];
+  readonly #shared = new Map<string, string>();
+  readonly #entries: string[] = [];
   readonly #names = new Map<string, string>();
+  readonly #taken = new Set<string>();
 
   section(head: string, lines: readonly string[]): void {
     this.#sections.push([head, ...lines].join('\n  '));
+  }
+
+  /** Adds a section unless there is an equal one, and gives its name. */
+  shared(keyword: 'backend' | 'userlist', lines: readonly string[], suffix: string = keyword): string {
+    const body = lines.map((line) => `\n  ${line}`).join('');
+    const name = this.nameOf(body, suffix);
+    this.#shared.set(name, `${keyword} ${name}${body}`);
+    return name;
+  }
+
+  /** Adds a line to the map of routes. Neither text may hold a space. */
+  entry(key: string, value: string): void {
+    this.#entries.push(`${key} ${value}\n`);
   }
 
   /** Adds a list of patterns, and gives its file name. */
@@ -77,13 +131,31 @@ export class ConfigFiles {
 
   /** Equal contents share one file. */
   file(text: string, extension: string): string {
-    const name = this.#names.get(extension + text) ?? `${this.files.size}.${extension}`;
-    this.#names.set(extension + text, name);
-    this.files.set(name, text);
+    const name = this.nameOf(text, extension);
+    this.#files.set(name, text);
     return name;
   }
 
-  get text(): string {
-    return `${this.#sections.join('\n')}\n`;
+  /** A name that no other text has, even one that was made to have the same hash. */
+  nameOf(text: string, suffix: string): string {
+    let name = this.#names.get(`${suffix} ${text}`);
+    if (name !== undefined) return name;
+    name = `${textHash(text).toString(36)}.${suffix}`;
+    while (this.#taken.has(name)) name = `x${name}`;
+    this.#taken.add(name);
+    this.#names.set(`${suffix} ${text}`, name);
+    return name;
   }
+
+  /** All files by name. */
+  get files(): ReadonlyMap<string, string> {
+    const sorted = (all: ReadonlyMap<string, string>): [string, string][] => [...all].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    const main = `${[...this.#sections, ...sorted(this.#shared).map(([, text]) => text)].join('\n')}\n`;
+    return new Map([[MAIN_FILE, main], [ROUTE_MAP, this.#entries.join('')], ...sorted(this.#files)]);
+  }
+}
+
+/** All that HAProxy reads only at its start, as one text. */
+export function fixedText(files: ReadonlyMap<string, string>): string {
+  return JSON.stringify([...files].filter(([name]) => name !== ROUTE_MAP));
 }

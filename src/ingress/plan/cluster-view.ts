@@ -11,6 +11,10 @@ export interface ClusterView {
   secret(namespace: string, name: string): Secret | undefined;
   /** The names that the Secret's certificate is for; undefined when it holds no certificate with its key. */
   certificateNames(namespace: string, name: string): readonly string[] | undefined;
+  /** The Secret's certificate, chain and key as PEM; undefined when it holds none. */
+  keyPair(namespace: string, name: string): string | undefined;
+  /** The certificates in the object's `ca.crt` as PEM; undefined when there is none, or a broken one. */
+  authorities(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): string | undefined;
   /** The IPv4 address of a name outside the cluster; undefined when it has none. */
   addressOf(name: string): string | undefined;
   /** Whether the address is that of a pod, a Service, a board or the API. */

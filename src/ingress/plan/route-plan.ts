@@ -13,9 +13,43 @@ export interface RoutePlan {
 export interface Frontend {
   /** Unique, of letters, digits and `-_.`. */
   readonly id: string;
-  readonly ports: readonly { readonly port: number; readonly publicPort: number; readonly isTls: boolean }[];
+  readonly ports: readonly { readonly port: number; readonly publicPort: number; readonly isTls: boolean; readonly isUdp?: boolean }[];
   /** Whether `*.example.org` also stands for `a.b.example.org`. */
   readonly hasDeepWildcards: boolean;
+  /** Set for a port that does not only speak HTTP. With TLS a connection takes the stream of its most specific host, else the only one. */
+  readonly streams?: readonly Stream[];
+  readonly clientCheck?: ClientCheck;
+  /** A request whose host falls under another of these than its handshake's name does is misdirected (421). */
+  readonly listenerHosts?: readonly string[];
+}
+
+/** Connections or datagrams that are passed on unread. */
+export interface Stream {
+  /** The name in the TLS handshake, as a route's host. */
+  readonly host: string;
+  readonly owner?: Owner;
+  /** `decrypt` ends TLS first, and `https` leaves the connection to the frontend's routes. */
+  readonly handling: 'forward' | 'decrypt' | 'https';
+  readonly guards?: Pick<Filters, 'allowedSources' | 'deniedSources'>;
+  /** The share of a backend without servers is refused. */
+  readonly backends: readonly Backend[];
+}
+
+/** Clients must show a certificate of one of these authorities. */
+export interface ClientCheck {
+  /** PEM. */
+  readonly authorities: string;
+  /** They are asked for one, but let in without it too. */
+  readonly isOptional: boolean;
+}
+
+/** A server must show a certificate for this name. */
+export interface ServerCheck {
+  readonly hostname: string;
+  /** PEM; the board's own authorities unless set. */
+  readonly authorities?: string;
+  /** The certificate and key that the engine shows in turn, as PEM. */
+  readonly identity?: string;
 }
 
 /** The object that asked for a route or a certificate, and that gets the Events about it. */
@@ -30,8 +64,6 @@ export interface Problem {
 
 /** A set of requests, and what is done with them. */
 export interface Route {
-  /** Unique, of letters, digits and `-_.`. */
-  readonly id: string;
   readonly owner: Owner;
   readonly frontend: string;
   /** A name, `*.` and a name, or `` for the hosts that no route names. A request sees the routes of its most specific host only. */
@@ -152,6 +184,8 @@ export interface Backend {
   readonly protocol: 'http' | 'https' | 'h2c' | 'h2';
   /** The name that is sent in the TLS handshake. */
   readonly serverName?: Template;
+  /** Without it, any certificate is taken. */
+  readonly check?: ServerCheck;
   readonly requestHeaders?: readonly HeaderChange[];
   readonly responseHeaders?: readonly HeaderChange[];
 }

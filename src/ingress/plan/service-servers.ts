@@ -12,6 +12,7 @@ export interface ServiceTarget {
   readonly port: string | number;
   /** Asks for the pods' own addresses even where the Service has one. */
   readonly wantsPods?: boolean;
+  readonly isUdp?: boolean;
 }
 
 /** Servers as `address:port`, or the reason why there are none. A Service that merely lacks ready pods has no problem. */
@@ -19,6 +20,7 @@ export interface Servers {
   readonly servers: readonly string[];
   readonly problem?: string;
   readonly appProtocol?: string | undefined;
+  readonly portName?: string | undefined;
   /** The name outside the cluster that the servers stand for. */
   readonly externalName?: string;
 }
@@ -27,22 +29,23 @@ const ALIASES_MAX = 4;
 
 /** Finds a Service's servers. Its own address stands for its pods, which then come and go without a reload of the engine. */
 export function serviceServers(target: ServiceTarget, cluster: ClusterView, aliases = 0): Servers {
-  const { namespace, name, port: wanted, wantsPods = false } = target;
+  const { namespace, name, port: wanted, wantsPods = false, isUdp = false } = target;
+  const transport = isUdp ? 'UDP' : 'TCP';
   const service = cluster.service(namespace, name);
   if (service === undefined) return none(`There is no Service "${name}" in the namespace ${namespace}`);
   const { clusterIP = '', type } = service.spec ?? {};
   const hasAddress = isIpv4(clusterIP);
   // ExternalName and headless Services need not list their ports.
   const unlisted = !hasAddress && typeof wanted === 'number' ? { port: wanted } : undefined;
-  const listed = portOf(service, wanted);
+  const listed = portOf(service, wanted, transport);
   const port: ServicePort | undefined = listed ?? unlisted;
-  if (port === undefined) return none(`The Service "${name}" has no TCP port ${wanted}`);
-  const { appProtocol } = port;
+  if (port === undefined) return none(`The Service "${name}" has no ${transport} port ${wanted}`);
+  const { appProtocol, name: portName } = port;
   if (type === 'ExternalName') {
     const number = typeof port.targetPort === 'number' && port.targetPort > 0 ? port.targetPort : port.port;
-    return { appProtocol, ...aliasServers(service, { ...target, port: number }, cluster, aliases) };
+    return { appProtocol, ...aliasServers(service, { ...target, port: number }, cluster, aliases), portName };
   }
-  if (hasAddress && !wantsPods) return { servers: [`${clusterIP}:${port.port}`], appProtocol };
+  if (hasAddress && !wantsPods) return { servers: [`${clusterIP}:${port.port}`], appProtocol, portName };
   const ready = cluster.slices(namespace, name).flatMap(({ endpoints, ports }) => {
     const number =
       listed === undefined ? port.port : ports?.find((one) => (one.name ?? '') === (port.name ?? ''))?.port;
@@ -50,7 +53,7 @@ export function serviceServers(target: ServiceTarget, cluster: ClusterView, alia
     const addresses = serving.flatMap((endpoint) => endpoint.addresses.slice(0, 1)).filter((one) => isIpv4(one));
     return number === undefined ? [] : addresses.map((address) => `${address}:${number}`);
   });
-  return { servers: [...new Set(ready)].toSorted(), appProtocol };
+  return { servers: [...new Set(ready)].toSorted(), appProtocol, portName };
 }
 
 /** The protocol that the port's `appProtocol` names, if the engine speaks it. */
@@ -93,8 +96,8 @@ function aliasServers(
 }
 
 /** As in ingress-nginx, a number may also be the port of the pods. */
-function portOf({ spec }: Service, wanted: string | number): ServicePort | undefined {
-  const ports = (spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');
+function portOf({ spec }: Service, wanted: string | number, transport: string): ServicePort | undefined {
+  const ports = (spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === transport);
   return (
     ports.find(({ name, port }) => name === wanted || port === wanted) ??
     ports.find(({ targetPort }) => targetPort === wanted)

@@ -1,6 +1,5 @@
 import { SHARE_WITH } from '../../api/load-balancer.ts';
 import type { Ingress } from '../../api/objects.ts';
-import { textHash } from '../../api/text-hash.ts';
 import { Annotations } from '../annotations/annotations.ts';
 import { readGuards } from '../annotations/read-guards.ts';
 import { readOptions } from '../annotations/read-options.ts';
@@ -103,8 +102,6 @@ function lossProblem({ loser, winner }: Loss, isOtherNamespace: boolean): Proble
 }
 
 function routeOf({ owner, host, match, role, filters, backends }: Candidate): Route {
-  const hash = textHash(`${owner.name} ${host} ${match.path} ${match.type} ${role}`).toString(36);
-  const id = `${owner.namespace}_${owner.name?.slice(0, 63)}_${hash}`;
   const served = filters.isClosed === true ? { filters: { isClosed: true }, backends: [] } : { filters, backends };
-  return { id, owner, frontend: INGRESS_FRONTEND.id, host, isFallback: role === 'fallback', match, ...served };
+  return { owner, frontend: INGRESS_FRONTEND.id, host, isFallback: role === 'fallback', match, ...served };
 }

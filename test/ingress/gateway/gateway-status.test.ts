@@ -37,7 +37,7 @@ void t.test('gatewayStatus() names what is wrong with a listener', (t) => {
   const rows: readonly (readonly [string, Listener, readonly string[]])[] = [
     [
       'GatewayInvalidListenersUnsupportedProtocol',
-      { name: 'x', port: 1, protocol: 'UDP' },
+      { name: 'x', port: 1, protocol: 'INVALID' },
       ['Accepted:UnsupportedProtocol', 'Programmed:Invalid'],
     ],
     [
@@ -59,7 +59,7 @@ void t.test('gatewayStatus() names what is wrong with a listener', (t) => {
     [
       'two protocols on a port',
       { name: 'x', port: 80, protocol: 'HTTPS' },
-      ['Accepted:ProtocolConflict', 'Programmed:Invalid', 'Conflicted:ProtocolConflict'],
+      ['Accepted:ProtocolConflict', 'Programmed:ProtocolConflict', 'Conflicted:ProtocolConflict'],
     ],
   ];
   for (const [name, listener, wanted] of rows)
@@ -80,8 +80,9 @@ void t.test('gatewayStatus() says whether the Gateway is accepted and has its ad
     'Accepted:InvalidParameters',
     'Programmed:Invalid',
   ]);
-  const guarded = gateway('door', [{ name: 'https', port: 443, protocol: 'HTTPS' }], { tls: { frontend: {} } });
-  t.same(of(guarded), ['Accepted:ListenersNotValid', 'Programmed:Invalid'], 'client certificates cannot be checked');
+  const validation = { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'gone' }] };
+  const guarded = gateway('door', [{ name: 'https', port: 443, protocol: 'HTTPS' }], { tls: { frontend: { default: { validation } } } });
+  t.same(of(guarded), ['Accepted:ListenersNotValid', 'Programmed:Invalid'], 'clients cannot be checked without their authority');
   const twice = route('twice', { parentRefs: [{ name: 'door' }, { name: 'door', sectionName: 'http' }] });
   t.has(statusOf(gateway('door', [HTTP]), [twice, route('foreign', {}, { namespace: 'other' })]).listeners?.[0], {
     attachedRoutes: 1,

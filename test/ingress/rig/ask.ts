@@ -12,6 +12,8 @@ export interface Question {
   readonly isTls?: boolean;
   /** Makes the client check the certificate against this authority. */
   readonly ca?: string;
+  /** The client's own certificate. */
+  readonly identity?: { readonly cert: string; readonly key: string };
   readonly port?: number;
 }
 
@@ -52,7 +54,7 @@ export async function ask(
     headers: { host, ...headers },
   };
   const tls = { servername: host, rejectUnauthorized: ca !== undefined, ...(ca === undefined ? {} : { ca }) };
-  const sent = isTls ? secureRequest({ ...options, ...tls }) : request(options);
+  const sent = isTls ? secureRequest({ ...options, ...tls, ...question.identity }) : request(options);
   const [response] = (await once(sent.end(), 'response')) as [IncomingMessage];
   const certificate = isTls ? (response.socket as TLSSocket).getPeerCertificate() : undefined;
   const text = await readText(response);

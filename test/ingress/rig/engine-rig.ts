@@ -13,15 +13,16 @@ import { bundleOf } from '../../../src/ingress/certificates/certificate-bundle.t
 import { HomeAuthority } from '../../../src/ingress/certificates/home-authority.ts';
 import { offerCertificates } from '../../../src/ingress/certificates/offer-certificates.ts';
 import { Admission, type Offer } from '../../../src/ingress/haproxy/admission.ts';
-import { type Files, Haproxy, type IngressEngine } from '../../../src/ingress/haproxy/engine.ts';
+import { type Files, Haproxy, type HaproxyOptions, type IngressEngine } from '../../../src/ingress/haproxy/engine.ts';
 import type { ClusterView } from '../../../src/ingress/plan/cluster-view.ts';
 import type { Problem, RoutePlan } from '../../../src/ingress/plan/route-plan.ts';
 import { planIngresses } from '../../../src/ingress/reader/plan-ingresses.ts';
 import { createConstrainedAuthority } from '../../../src/pki/pki.ts';
 import { systemClock } from '../../../src/process/clock.ts';
+import { silentLog } from '../../../src/process/log.ts';
 import { type Answer, ask, type Question } from './ask.ts';
 import { type Known, service, viewOf } from './objects.ts';
-import { HAPROXY, startServer, type Version } from './programs.ts';
+import { HAPROXY, type Master, startHaproxy, type Version } from './programs.ts';
 
 export const HOME = await createConstrainedAuthority('Home', HOME_DOMAINS, Date.now());
 const authority = new HomeAuthority(homeAuthoritySecret(HOME), systemClock);
@@ -35,6 +36,8 @@ export function echoing(app: string): RequestListener {
     );
 }
 
+type Limits = Pick<HaproxyOptions, 'oldBytesMax'>;
+
 /** Real HAProxy at a loopback address of its own, with the apps `a`, `b` and `c` in the namespaces `home` and `other`. */
 export class EngineRig {
   readonly address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
@@ -45,15 +48,20 @@ export class EngineRig {
   readonly engine: IngressEngine;
   readonly #admission: Admission;
   readonly #servers: Server[] = [];
-  #stop: (() => Promise<void>) | undefined;
+  /** How often HAProxy was started or told to read its files again. */
+  reloads = 0;
+  #master: Master | undefined;
 
-  private constructor(version: Version, folder: string) {
+  private constructor(version: Version, folder: string, more: Limits) {
     const program = HAPROXY[version];
+    const socket = join(folder, 'master.sock');
     const reload = async (mainFile: string): Promise<void> => {
-      await this.stopEngine();
-      this.#stop = await startServer([...program, '-db', '-f', mainFile], this.address, INGRESS_PORTS.http);
+      this.reloads += 1;
+      if (this.#master === undefined) this.#master = await startHaproxy(version, mainFile, socket);
+      else this.#master.reload();
     };
-    const haproxy = new Haproxy({ savedFile: join(folder, 'saved.json'), root: join(folder, 'run'), program, reload });
+    const files = { savedFile: join(folder, 'saved.json'), root: join(folder, 'run'), socket };
+    const haproxy = new Haproxy({ ...files, ...more, program, reload, log: silentLog });
     const unconfined = (files: Files): Files =>
       new Map(
         Array.from(files, ([name, text]) => [
@@ -73,8 +81,8 @@ export class EngineRig {
     this.#admission = new Admission(this.engine);
   }
 
-  static async open(version: Version): Promise<EngineRig> {
-    const rig = new EngineRig(version, await mkdtemp(join(tmpdir(), 'bramble-ingress-')));
+  static async open(version: Version, more: Limits = {}): Promise<EngineRig> {
+    const rig = new EngineRig(version, await mkdtemp(join(tmpdir(), 'bramble-ingress-')), more);
     for (const name of ['a', 'b', 'c']) await rig.addApp(name, createServer({ maxHeaderSize: 1 << 20 }, echoing(name)));
     return rig;
   }
@@ -135,9 +143,13 @@ export class EngineRig {
     return echo === undefined ? `${status} ${headers.location ?? ''}`.trim() : `${echo.app} ${echo.url}`;
   }
 
+  get masterPid(): number {
+    return this.#master?.pid ?? Number.NaN;
+  }
+
   async stopEngine(): Promise<void> {
-    await this.#stop?.();
-    this.#stop = undefined;
+    await this.#master?.stop();
+    this.#master = undefined;
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,5 @@
 import type { EndpointSlice, Ingress, Secret, Service } from '../../../src/api/objects.ts';
-import { bundleOf } from '../../../src/ingress/certificates/certificate-bundle.ts';
+import { authoritiesIn, bundleOf } from '../../../src/ingress/certificates/certificate-bundle.ts';
 import type { ClusterView } from '../../../src/ingress/plan/cluster-view.ts';
 
 type Spec = NonNullable<Ingress['spec']>;
@@ -92,6 +92,8 @@ export function viewOf(
       objects.filter((one): one is EndpointSlice => one.metadata?.labels?.['kubernetes.io/service-name'] === name),
     secret: (namespace, name) => find('Secret', namespace, name) as Secret | undefined,
     certificateNames: (namespace, name) => bundleOf(find('Secret', namespace, name) as Secret | undefined)?.altNames,
+    keyPair: (namespace, name) => bundleOf(find('Secret', namespace, name) as Secret | undefined)?.pem,
+    authorities: (kind, namespace, name) => authoritiesIn(find(kind, namespace, name) as Secret | undefined),
     addressOf: (name) => names[name],
     isInside: (address) => address.startsWith('10.'),
   };

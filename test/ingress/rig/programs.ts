@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -35,6 +36,34 @@ export async function startServer(argv: readonly string[], host: string, port: n
     end();
     if (!hasEnded(child)) await once(child, 'exit');
   };
+}
+
+/** HAProxy's first process, which starts those that serve. */
+export interface Master {
+  readonly pid: number;
+  reload(): void;
+  stop(): Promise<void>;
+}
+
+/** Starts HAProxy as its unit does. It ends with this process, since it leads a process group that is killed then. */
+export async function startHaproxy(version: Version, mainFile: string, socket: string): Promise<Master> {
+  // A reload runs argv[0] again, which must bring the release's loader back.
+  const [starter, words] = [`${socket}.sh`, HAPROXY[version]];
+  const line = words[0] === 'env' ? words : words.toSpliced(1, 0, '--argv0', starter);
+  await writeFile(starter, `#!/bin/sh\nexec ${line.map((word) => `'${word}'`).join(' ')} "$@"\n`, { mode: 0o700 });
+  const child = spawn(starter, ['-W', '-db', '-f', mainFile, '-S', socket], { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
+  child.stderr.on('data', (chunk: Buffer) => chunk.includes('[ALERT]') && process.stderr.write(chunk));
+  await once(child, 'spawn');
+  const { pid = Number.NaN } = child;
+  const end = (): void => void (hasEnded(child) || process.kill(-pid, 'SIGKILL'));
+  process.once('exit', end);
+  const stop = async (): Promise<void> => {
+    process.off('exit', end);
+    if (hasEnded(child)) return;
+    end();
+    await once(child, 'close');
+  };
+  return { pid, reload: () => void child.kill('SIGUSR2'), stop };
 }
 
 function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {

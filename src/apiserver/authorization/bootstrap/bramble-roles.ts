@@ -21,6 +21,9 @@ const TOKEN_GROUPS = [
 ];
 const CONTROL_TOKENS = [group('system:bootstrappers:bramble:control')];
 const CONTROL_BOARDS = [group('system:bramble:control-boards')];
+const GATEWAY = 'gateway.networking.k8s.io';
+const GATEWAY_ROUTES = 'grpcroutes httproutes tcproutes tlsroutes udproutes';
+const GATEWAY_KINDS = `backendtlspolicies gatewayclasses gateways listenersets referencegrants ${GATEWAY_ROUTES}`.split(' ');
 const CERTIFICATES = 'system:certificates.k8s.io:certificatesigningrequests';
 
 /**
@@ -63,14 +66,12 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
   clusterRole('bramble:ingress', [
     allow('get list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
     allow('update', 'networking.k8s.io', 'ingresses/status'),
-    allow('list watch', 'apiextensions.k8s.io', 'customresourcedefinitions'),
-    allow('list watch', 'gateway.networking.k8s.io', 'gatewayclasses gateways grpcroutes httproutes referencegrants'),
-    allow(
-      'update',
-      'gateway.networking.k8s.io',
-      'gatewayclasses/status gateways/status grpcroutes/status httproutes/status',
-    ),
-    allow('list watch', 'core', 'namespaces'),
+    allow('create get list watch', 'apiextensions.k8s.io', 'customresourcedefinitions'),
+    allow('patch update', 'apiextensions.k8s.io', 'customresourcedefinitions', GATEWAY_KINDS.map((plural) => `${plural}.${GATEWAY}`)),
+    allow('list watch', GATEWAY, GATEWAY_KINDS.join(' ')),
+    allow('update', GATEWAY, GATEWAY_KINDS.map((plural) => `${plural}/status`).join(' ')),
+    // ConfigMaps hold the authorities that clients and backends are checked against.
+    allow('list watch', 'core', 'configmaps namespaces'),
     allow('get list watch', 'core', 'nodes secrets services'),
     // Certificates of public authorities, where Ingresses want them.
     allow('create update', 'core', 'secrets'),

@@ -1,29 +1,30 @@
-import type { Secret } from '../../api/objects.ts';
-import type { ApiClient } from '../../client/api-client.ts';
+import type { KubeObject } from '../../api/objects.ts';
+import type { ApiClient, Resource } from '../../client/api-client.ts';
 import { createInformer, type Informer } from '../../client/informer.ts';
-import { secrets } from '../../client/resources.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 
-interface Watched {
-  readonly informer: Informer<Secret>;
+interface Watched<T extends KubeObject> {
+  readonly informer: Informer<T>;
   readonly stop: AbortController;
   readonly ended: Promise<void>;
 }
 
-/** For each namespace, so that one cannot use up the watches of all. A Secret beyond it counts as missing. */
+/** For each namespace, so that one cannot use up the watches of all. An object beyond it counts as missing. */
 const WATCHES_MAX = 50;
 
-/** Watches single Secrets by name. A cache of all Secrets would hold every Helm release of the cluster. */
-export class NamedSecrets {
+/** Watches single Secrets or ConfigMaps by name. A cache of all Secrets would hold every Helm release of the cluster. */
+export class NamedObjects<T extends KubeObject> {
+  readonly #resource: Resource<T>;
   readonly #options: { client: ApiClient; clock: Clock; log: Log; onChange: () => void };
-  readonly #watched = new Map<string, Watched>();
+  readonly #watched = new Map<string, Watched<T>>();
 
-  constructor(options: { client: ApiClient; clock: Clock; log: Log; onChange: () => void }) {
+  constructor(resource: Resource<T>, options: { client: ApiClient; clock: Clock; log: Log; onChange: () => void }) {
+    this.#resource = resource;
     this.#options = options;
   }
 
-  get(namespace: string, name: string): Secret | undefined {
+  get(namespace: string, name: string): T | undefined {
     return this.#watched.get(`${namespace}/${name}`)?.informer.lister.get(namespace, name);
   }
 
@@ -46,10 +47,10 @@ export class NamedSecrets {
     return fresh.length > 0;
   }
 
-  #watch(key: string): Watched {
+  #watch(key: string): Watched<T> {
     const { client, clock, log, onChange } = this.#options;
     const [namespace = '', name = ''] = key.split('/');
-    const informer = createInformer(client, secrets, { clock, log, namespace, fieldSelector: `metadata.name=${name}` });
+    const informer = createInformer(client, this.#resource, { clock, log, namespace, fieldSelector: `metadata.name=${name}` });
     informer.onChange(onChange);
     const stop = new AbortController();
     return { informer, stop, ended: informer.run(stop.signal) };
