@@ -63,9 +63,7 @@ export async function runPartServer(
   const server = makeHttpsServer(tls.current, CONNECTIONS_MAX);
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
     const exchange = new Exchange(request, response, signal);
-    answer(exchange, request, { ...content, gate, health }).catch((error: unknown) =>
-      sendError(exchange, error, log),
-    );
+    answer(exchange, request, { ...content, gate, health }).catch((error: unknown) => sendError(exchange, error, log));
   });
   const listen = async (): Promise<void> => {
     server.listen(options.securePort, options.bindAddress);

@@ -192,7 +192,12 @@ async function apiServer(
  */
 async function sayHow(
   { files, log }: Board,
-  { client, metrics, securePort, engine }: { client: ApiClient; metrics: MetricRegistry; securePort: number; engine?: Haproxy },
+  {
+    client,
+    metrics,
+    securePort,
+    engine,
+  }: { client: ApiClient; metrics: MetricRegistry; securePort: number; engine?: Haproxy },
   signal: AbortSignal,
 ): Promise<void> {
   const { cert: certFile, key: keyFile } = keyPair(files, 'apiserver');
@@ -208,11 +213,14 @@ async function sayHow(
   const ofRoutes = { metrics: async (): Promise<string> => engine?.metrics(signal) ?? '' };
   const pages = new Map(engine && [[ACCESS_LOG.path, async (): Promise<string> => engine.accessLog(signal)]]);
   while (!signal.aborted) {
-    await runPartServer(options, { metrics: [metrics, ofProcess, ofRoutes], pages, checks: [] }, { client, log }, signal).catch(
-      (error: unknown) => {
-        if (!signal.aborted) log.warn('health and metrics are not served', { securePort, error });
-      },
-    );
+    await runPartServer(
+      options,
+      { metrics: [metrics, ofProcess, ofRoutes], pages, checks: [] },
+      { client, log },
+      signal,
+    ).catch((error: unknown) => {
+      if (!signal.aborted) log.warn('health and metrics are not served', { securePort, error });
+    });
     await pause(systemClock, LISTEN_AGAIN_MS, signal);
   }
 }
@@ -317,7 +325,19 @@ async function ingress(board: Board, identity: string, signal: AbortSignal): Pro
   const clock = systemClock;
   const recorder = createEventRecorder({ component: 'bramble-ingress', host: config.name, client, clock, log });
   try {
-    const options = { client, nodeName, identity, address, clusterDomain, clusterRanges, pageName, engine, recorder, clock, log };
+    const options = {
+      client,
+      nodeName,
+      identity,
+      address,
+      clusterDomain,
+      clusterRanges,
+      pageName,
+      engine,
+      recorder,
+      clock,
+      log,
+    };
     await runTogether(
       [{ run: async (stop) => runInstaller(options, stop) }, { run: async (stop) => runIngress(options, stop) }],
       signal,

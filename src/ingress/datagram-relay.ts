@@ -138,5 +138,8 @@ async function follow(ports: Map<number, RelayedPort>, { address, streams }: Ord
 
 if (workerData === THREAD) {
   const ports = new Map<number, RelayedPort>();
-  parentPort?.on('message', (order: Order) => void follow(ports, order).then((failures) => parentPort?.postMessage(failures, [])));
+  parentPort?.on(
+    'message',
+    (order: Order) => void follow(ports, order).then((failures) => parentPort?.postMessage(failures, [])),
+  );
 }

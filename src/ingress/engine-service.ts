@@ -112,7 +112,9 @@ export function addressesOf(service: Service | undefined): string[] {
   return (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-function portsOf(frontends: readonly Frontend[]): { name: string; port: number; publicPort: number; protocol: 'TCP' | 'UDP' }[] {
+function portsOf(
+  frontends: readonly Frontend[],
+): { name: string; port: number; publicPort: number; protocol: 'TCP' | 'UDP' }[] {
   return frontends.flatMap(({ ports, streams }) =>
     ports.map(({ port, publicPort, isTls, isUdp = false }) => {
       const scheme = isUdp ? 'udp' : isTls ? 'https' : streams === undefined ? 'http' : 'tcp';

@@ -74,10 +74,10 @@ export class RouteServer {
 
   async run(signal: AbortSignal): Promise<void> {
     try {
- await runTogether([this.#caches, this.#keeper, { run: this.#serve.bind(this) }], signal);
-} finally {
- await this.#relay?.close();
-}
+      await runTogether([this.#caches, this.#keeper, { run: this.#serve.bind(this) }], signal);
+    } finally {
+      await this.#relay?.close();
+    }
   }
 
   async #serve(signal: AbortSignal): Promise<void> {
@@ -108,10 +108,16 @@ export class RouteServer {
     this.#tell('certificates', offered.problems);
     const refused = await this.#apply(plan, offered, signal);
     this.#tell('engine', refused);
-    const relayFailures = await this.#relayDatagrams(plan, signal).then(() => [], (error: unknown) => [error]);
+    const relayFailures = await this.#relayDatagrams(plan, signal).then(
+      () => [],
+      (error: unknown) => [error],
+    );
     const published = [await this.#ingresses.publish(own, ofIngresses, signal)];
     // With half of the objects, a Gateway would seem gone and lose its address.
-    if (isKnown) published.push(await this.#gateways.publish(ofGateways, objects, { refused, isOutdated: () => this.#changed.hasRung }, signal));
+    if (isKnown)
+      published.push(
+        await this.#gateways.publish(ofGateways, objects, { refused, isOutdated: () => this.#changed.hasRung }, signal),
+      );
     this.#tell(
       'address',
       published.flatMap(({ problems }) => problems),
@@ -155,7 +161,11 @@ export class RouteServer {
     );
     const text = JSON.stringify([...files]);
     if (text === this.#served) return problems;
-    await engine.apply(files, plan.routes.length > 0 || plan.frontends.some(({ streams }) => streams !== undefined), signal);
+    await engine.apply(
+      files,
+      plan.routes.length > 0 || plan.frontends.some(({ streams }) => streams !== undefined),
+      signal,
+    );
     this.#served = text;
     log.info('serving routes', { routes: plan.routes.length, refused: problems.length });
     return problems;

@@ -21,7 +21,8 @@ export interface AccessLog {
 export async function readAccessLog(client: ApiClient, config: ClientConfig): Promise<AccessLog> {
   const identity = await config.load();
   // A Node's address is its own word, so no token is sent there.
-  if (identity.cert === undefined) throw new Error('the access log takes a kubeconfig with a client certificate, as `bramble kubeconfig` prints');
+  if (identity.cert === undefined)
+    throw new Error('the access log takes a kubeconfig with a client certificate, as `bramble kubeconfig` prints');
   const { items } = await client.list(nodes, { labelSelector: CONTROL_ROLE });
   const failures: string[] = [];
   const texts = await Promise.all(
@@ -33,12 +34,20 @@ export async function readAccessLog(client: ApiClient, config: ClientConfig): Pr
       });
     }),
   );
-  return { lines: texts.flatMap((one) => one.split('\n')).filter((line) => line !== '').toSorted(), failures };
+  return {
+    lines: texts
+      .flatMap((one) => one.split('\n'))
+      .filter((line) => line !== '')
+      .toSorted(),
+    failures,
+  };
 }
 
 async function ask(host: string, { ca, cert, key }: ClientIdentity): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-  httpsRequest({ ca, cert, key, host, ...ACCESS_LOG, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, resolve).on('error', reject).end();
+  httpsRequest({ ca, cert, key, host, ...ACCESS_LOG, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, resolve)
+    .on('error', reject)
+    .end();
   const response = await promise;
   const body = await text(response);
   if (response.statusCode !== 200) throw new Error(`${response.statusCode} ${body.trim().slice(0, 300)}`);

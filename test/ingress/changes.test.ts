@@ -11,9 +11,13 @@ import { skip, type Version, VERSIONS } from './rig/programs.ts';
 const { signal } = new AbortController();
 const chat = ingress({ name: 'chat', host: 'chat.test', service: 'chat' });
 /** Each number gives a filter of its own, which takes a reload. */
-const filtered = (number: number) => ingress({ host: 'other.test', annotations: { 'upstream-vhost': `v${number}.test` } });
+const filtered = (number: number) =>
+  ingress({ host: 'other.test', annotations: { 'upstream-vhost': `v${number}.test` } });
 
-async function open(version: Version, oldBytesMax = 1 << 30): Promise<{ rig: EngineRig; connect: () => Promise<WebSocket> }> {
+async function open(
+  version: Version,
+  oldBytesMax = 1 << 30,
+): Promise<{ rig: EngineRig; connect: () => Promise<WebSocket> }> {
   const rig = await EngineRig.open(version, { oldBytesMax });
   const server = createServer();
   new WebSocketServer({ server }).on('connection', (socket) => socket.on('message', (data) => socket.send(data)));
@@ -33,49 +37,60 @@ async function echoes(socket: WebSocket): Promise<boolean> {
   return Promise.race([once(socket, 'message').then(() => true), once(socket, 'close').then(() => false)]);
 }
 
-  void t.test('changes of routes cut nothing, and requests are logged and counted', { skip }, async (t) => {
-    const { rig, connect } = await open('3.0');
-    t.teardown(async () => rig.close());
-    const socket = await connect();
+void t.test('changes of routes cut nothing, and requests are logged and counted', { skip }, async (t) => {
+  const { rig, connect } = await open('3.0');
+  t.teardown(async () => rig.close());
+  const socket = await connect();
 
-    const many = Array.from({ length: 500 }, (_, i) => ingress({ name: `r${i}`, host: `r${i}.test`, path: '/app', service: i % 2 ? 'a' : 'b' }));
-    await rig.serve([chat, ...many]);
-    t.same([await rig.say('r0.test', '/app'), await rig.say('r499.test', '/app/x')], ['b /app', 'a /app/x']);
-    await rig.serve([chat, ...many.slice(2), ingress({ name: 'r0', host: 'r0.test', path: '/new', service: 'c' })]);
-    t.same(
-      [await rig.say('r0.test', '/new?token=1'), await rig.say('r0.test', '/app'), await rig.say('r1.test', '/app'), rig.reloads],
-      ['c /new?token=1', '404', '404', 1],
-      'hosts, paths and Services change without a reload',
-    );
+  const many = Array.from({ length: 500 }, (_, i) =>
+    ingress({ name: `r${i}`, host: `r${i}.test`, path: '/app', service: i % 2 ? 'a' : 'b' }),
+  );
+  await rig.serve([chat, ...many]);
+  t.same([await rig.say('r0.test', '/app'), await rig.say('r499.test', '/app/x')], ['b /app', 'a /app/x']);
+  await rig.serve([chat, ...many.slice(2), ingress({ name: 'r0', host: 'r0.test', path: '/new', service: 'c' })]);
+  t.same(
+    [
+      await rig.say('r0.test', '/new?token=1'),
+      await rig.say('r0.test', '/app'),
+      await rig.say('r1.test', '/app'),
+      rig.reloads,
+    ],
+    ['c /new?token=1', '404', '404', 1],
+    'hosts, paths and Services change without a reload',
+  );
 
-    await until(async () => (await rig.haproxy.accessLog(signal)).includes('r1.test'));
-    const metrics = await rig.haproxy.metrics(signal);
-    t.match(metrics, 'bramble_route_requests_total{kind="Ingress",namespace="home",name="r0"} 2\n');
-    t.match(metrics, 'bramble_route_open_requests{kind="Ingress",namespace="home",name="chat"} 1\n');
-    t.match(metrics, 'bramble_route_requests_total{kind="none",namespace="",name=""} 2\n');
+  await until(async () => (await rig.haproxy.accessLog(signal)).includes('r1.test'));
+  const metrics = await rig.haproxy.metrics(signal);
+  t.match(metrics, 'bramble_route_requests_total{kind="Ingress",namespace="home",name="r0"} 2\n');
+  t.match(metrics, 'bramble_route_open_requests{kind="Ingress",namespace="home",name="chat"} 1\n');
+  t.match(metrics, 'bramble_route_requests_total{kind="none",namespace="",name=""} 2\n');
 
-    for (let i = 0; i < 10; i += 1) await rig.serve([chat, filtered(i)]);
-    t.same([(await rig.get('other.test', '/')).echo?.headers.host, rig.reloads], ['v9.test', 11]);
-    t.ok(await echoes(socket), 'a WebSocket outlives ten reloads');
-    t.match(
-      await rig.haproxy.accessLog(signal),
-      /^\d{4}-\S+Z 127\.0\.0\.1 Ingress\/home\/r0 "r0\.test" GET "\/new" 200 \d+ \d+$/m,
-      'and so does the access log, which has no queries',
-    );
-    socket.terminate();
-  });
+  for (let i = 0; i < 10; i += 1) await rig.serve([chat, filtered(i)]);
+  t.same([(await rig.get('other.test', '/')).echo?.headers.host, rig.reloads], ['v9.test', 11]);
+  t.ok(await echoes(socket), 'a WebSocket outlives ten reloads');
+  t.match(
+    await rig.haproxy.accessLog(signal),
+    /^\d{4}-\S+Z 127\.0\.0\.1 Ingress\/home\/r0 "r0\.test" GET "\/new" 200 \d+ \d+$/m,
+    'and so does the access log, which has no queries',
+  );
+  socket.terminate();
+});
 
 for (const version of VERSIONS) {
-  void t.test(`beyond their memory, old processes of HAProxy ${version} lose their connections`, { skip }, async (t) => {
-    const { rig, connect } = await open(version, 0);
-    t.teardown(async () => rig.close());
-    const first = await connect();
-    await rig.serve([chat, filtered(1)]);
-    const second = await connect();
-    t.ok(await echoes(first), 'the latest old process is spared');
-    await rig.serve([chat, filtered(2)]);
-    await until(() => first.readyState === WebSocket.CLOSED);
-    t.ok(await echoes(second));
-    second.terminate();
-  });
+  void t.test(
+    `beyond their memory, old processes of HAProxy ${version} lose their connections`,
+    { skip },
+    async (t) => {
+      const { rig, connect } = await open(version, 0);
+      t.teardown(async () => rig.close());
+      const first = await connect();
+      await rig.serve([chat, filtered(1)]);
+      const second = await connect();
+      t.ok(await echoes(first), 'the latest old process is spared');
+      await rig.serve([chat, filtered(2)]);
+      await until(() => first.readyState === WebSocket.CLOSED);
+      t.ok(await echoes(second));
+      second.terminate();
+    },
+  );
 }

@@ -50,7 +50,12 @@ export class NamedObjects<T extends KubeObject> {
   #watch(key: string): Watched<T> {
     const { client, clock, log, onChange } = this.#options;
     const [namespace = '', name = ''] = key.split('/');
-    const informer = createInformer(client, this.#resource, { clock, log, namespace, fieldSelector: `metadata.name=${name}` });
+    const informer = createInformer(client, this.#resource, {
+      clock,
+      log,
+      namespace,
+      fieldSelector: `metadata.name=${name}`,
+    });
     informer.onChange(onChange);
     const stop = new AbortController();
     return { informer, stop, ended: informer.run(stop.signal) };

@@ -28,7 +28,10 @@ export function authoritiesIn(object: ConfigMap | Secret | undefined): string | 
   if (!authorities.has(object)) {
     const text = Buffer.from(object.data?.['ca.crt'] ?? '', object.kind === 'Secret' ? 'base64' : 'utf8').toString();
     try {
-      authorities.set(object, Array.from(text.matchAll(CERTIFICATE), ([pem]) => new X509Certificate(pem)).join('') || undefined);
+      authorities.set(
+        object,
+        Array.from(text.matchAll(CERTIFICATE), ([pem]) => new X509Certificate(pem)).join('') || undefined,
+      );
     } catch {
       authorities.set(object, undefined);
     }

@@ -17,12 +17,22 @@ const PARTICULARS: Readonly<Record<string, { shortName?: string; hasBeta?: boole
   GatewayClass: {
     shortName: 'gc',
     hasBeta: true,
-    columns: [column('Controller', '.spec.controllerName'), condition('Accepted'), AGE, { ...column('Description', '.spec.description'), priority: 1 }],
+    columns: [
+      column('Controller', '.spec.controllerName'),
+      condition('Accepted'),
+      AGE,
+      { ...column('Description', '.spec.description'), priority: 1 },
+    ],
   },
   Gateway: {
     shortName: 'gtw',
     hasBeta: true,
-    columns: [column('Class', '.spec.gatewayClassName'), column('Address', '.status.addresses[*].value'), condition('Programmed'), AGE],
+    columns: [
+      column('Class', '.spec.gatewayClassName'),
+      column('Address', '.status.addresses[*].value'),
+      condition('Programmed'),
+      AGE,
+    ],
   },
   ListenerSet: { shortName: 'lset', columns: [condition('Accepted'), condition('Programmed'), AGE] },
   HTTPRoute: { hasBeta: true, columns: BY_HOST },
@@ -42,7 +52,9 @@ export function gatewayDefinitions(): CustomResourceDefinition[] {
       storage: name === stored,
       additionalPrinterColumns: columns,
       subresources: 'status' in fields ? { status: {} } : {},
-      schema: { openAPIV3Schema: object({ apiVersion: STRING, kind: STRING, metadata: { type: 'object' }, ...fields }) },
+      schema: {
+        openAPIV3Schema: object({ apiVersion: STRING, kind: STRING, metadata: { type: 'object' }, ...fields }),
+      },
     }));
     const names = { kind, plural, listKind: `${kind}List`, singular: kind.toLowerCase(), categories: ['gateway-api'] };
     return {

@@ -1,5 +1,36 @@
 import { GATEWAY_GROUP } from '../gateway/gateway-objects.ts';
-import { checked, choice, CONDITIONS, CONTROLLER, distinctSections, DOMAIN, DOMAIN_NAME, DOMAIN_PATH, GROUP, HOSTNAME, HOSTNAME_PATTERN, integer, keyedBy, KIND, list, LOCAL_REFERENCE, NAME, NAMESPACE, NOT_EMPTY, object, OPTIONS, PORT, QUALIFIED_NAME, reference, type Schema, statusByParent, STRING, text, union, withDefault } from './schema-parts.ts';
+import {
+  checked,
+  choice,
+  CONDITIONS,
+  CONTROLLER,
+  distinctSections,
+  DOMAIN,
+  DOMAIN_NAME,
+  DOMAIN_PATH,
+  GROUP,
+  HOSTNAME,
+  HOSTNAME_PATTERN,
+  integer,
+  keyedBy,
+  KIND,
+  list,
+  LOCAL_REFERENCE,
+  NAME,
+  NAMESPACE,
+  NOT_EMPTY,
+  object,
+  OPTIONS,
+  PORT,
+  QUALIFIED_NAME,
+  reference,
+  type Schema,
+  statusByParent,
+  STRING,
+  text,
+  union,
+  withDefault,
+} from './schema-parts.ts';
 
 const SECRET = object(reference('', 'Secret'));
 const ANY_REFERENCE = object({ ...LOCAL_REFERENCE, namespace: NAMESPACE });
@@ -20,7 +51,12 @@ function namespaces(...ways: string[]): Schema {
 
 /** A status whose conditions of these types wait for a controller. */
 function status(types: readonly string[], fields: Readonly<Record<string, Schema>>): Schema {
-  const waiting = { status: 'Unknown', reason: 'Pending', message: 'Waiting for controller', lastTransitionTime: '1970-01-01T00:00:00Z' };
+  const waiting = {
+    status: 'Unknown',
+    reason: 'Pending',
+    message: 'Waiting for controller',
+    lastTransitionTime: '1970-01-01T00:00:00Z',
+  };
   const conditions = types.map((type) => ({ type, ...waiting }));
   return withDefault(object({ conditions: withDefault(CONDITIONS, conditions), ...fields }), { conditions });
 }
@@ -54,13 +90,19 @@ const LISTENER = object(
     'port!': PORT,
     'protocol!': text(1, 255, String.raw`^[a-zA-Z0-9]([-a-zA-Z0-9]*[a-zA-Z0-9])?$|${DOMAIN}\/[A-Za-z0-9]+$`),
     tls: object(
-      { mode: withDefault(choice('Terminate', 'Passthrough'), 'Terminate'), certificateRefs: list(SECRET, 64), options: OPTIONS },
+      {
+        mode: withDefault(choice('Terminate', 'Passthrough'), 'Terminate'),
+        certificateRefs: list(SECRET, 64),
+        options: OPTIONS,
+      },
       [
         "self.mode != 'Terminate' || has(self.certificateRefs) && size(self.certificateRefs) > 0 || has(self.options) && size(self.options) > 0",
         'the mode Terminate needs certificateRefs or options',
       ],
     ),
-    allowedRoutes: withDefault(object({ namespaces: namespaces('All', 'Selector', 'Same'), kinds: ROUTE_KINDS }), { namespaces: { from: 'Same' } }),
+    allowedRoutes: withDefault(object({ namespaces: namespaces('All', 'Selector', 'Same'), kinds: ROUTE_KINDS }), {
+      namespaces: { from: 'Same' },
+    }),
   },
   ["!has(self.tls) || !(self.protocol in ['HTTP', 'TCP', 'UDP'])", 'HTTP, TCP and UDP take no tls'],
   ["!has(self.tls) || self.protocol != 'HTTPS' || self.tls.mode == 'Terminate'", 'HTTPS needs the mode Terminate'],
@@ -72,7 +114,12 @@ const LISTENERS = checked(list(LISTENER, 64, { ...NOT_EMPTY, ...keyedBy('name') 
   'listeners must differ in port, protocol or hostname',
 ]);
 const LISTENER_STATUSES = list(
-  object({ 'name!': DOMAIN_NAME, supportedKinds: ROUTE_KINDS, 'attachedRoutes!': integer(), 'conditions!': CONDITIONS }),
+  object({
+    'name!': DOMAIN_NAME,
+    supportedKinds: ROUTE_KINDS,
+    'attachedRoutes!': integer(),
+    'conditions!': CONDITIONS,
+  }),
   64,
   keyedBy('name'),
 );
@@ -92,13 +139,20 @@ const GATEWAY = object({
   ]),
   allowedListeners: object({ namespaces: namespaces('All', 'Selector', 'Same', 'None') }),
   infrastructure: object({
-    labels: labelled({ type: 'object', maxProperties: 8, additionalProperties: text(0, 63, '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$') }),
+    labels: labelled({
+      type: 'object',
+      maxProperties: 8,
+      additionalProperties: text(0, 63, '^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'),
+    }),
     annotations: labelled(OPTIONS),
     parametersRef: object(LOCAL_REFERENCE),
   }),
   tls: object({
     backend: object({ clientCertificateRef: SECRET }),
-    frontend: object({ 'default!': CLIENT_CHECK, perPort: list(object({ 'port!': PORT, 'tls!': CLIENT_CHECK }), 64, keyedBy('port')) }),
+    frontend: object({
+      'default!': CLIENT_CHECK,
+      perPort: list(object({ 'port!': PORT, 'tls!': CLIENT_CHECK }), 64, keyedBy('port')),
+    }),
   }),
 });
 
@@ -109,7 +163,11 @@ const BACKEND_CHECK = object(
     wellKnownCACertificates: text(1, 253, `^(System|(${DOMAIN}/${QUALIFIED_NAME}))$`),
     subjectAltNames: list(
       object(
-        { 'type!': choice('Hostname', 'URI'), hostname: HOSTNAME, uri: text(1, 253, String.raw`^(([^:/?#]+):)(//([^/?#]*))([^?#]*)(\?([^#]*))?(#(.*))?`) },
+        {
+          'type!': choice('Hostname', 'URI'),
+          hostname: HOSTNAME,
+          uri: text(1, 253, String.raw`^(([^:/?#]+):)(//([^/?#]*))([^?#]*)(\?([^#]*))?(#(.*))?`),
+        },
         ...union({ Hostname: 'hostname', URI: 'uri' }),
       ),
       5,
@@ -133,7 +191,11 @@ export const GATEWAY_SCHEMAS = {
   },
   Gateway: {
     'spec!': GATEWAY,
-    status: status(['Accepted', 'Programmed'], { addresses: list(address({ 'value!': NAME }), 16), attachedListenerSets: integer(), listeners: LISTENER_STATUSES }),
+    status: status(['Accepted', 'Programmed'], {
+      addresses: list(address({ 'value!': NAME }), 16),
+      attachedListenerSets: integer(),
+      listeners: LISTENER_STATUSES,
+    }),
   },
   ListenerSet: {
     'spec!': object({ 'parentRef!': object(reference(GATEWAY_GROUP, 'Gateway')), 'listeners!': LISTENERS }),

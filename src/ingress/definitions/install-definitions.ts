@@ -26,7 +26,10 @@ const MARK_ALONE = {
 };
 
 /** Installs the definitions once for each start of the board's server, and then rests until aborted. */
-export async function runInstaller({ client, clock, log }: { client: ApiClient; clock: Clock; log: Log }, signal: AbortSignal): Promise<void> {
+export async function runInstaller(
+  { client, clock, log }: { client: ApiClient; clock: Clock; log: Log },
+  signal: AbortSignal,
+): Promise<void> {
   for (let failures = 1; !signal.aborted; failures += 1) {
     try {
       await installDefinitions(client, signal);
@@ -49,7 +52,8 @@ export async function installDefinitions(client: ApiClient, signal: AbortSignal)
   const found = new Map<string, CustomResourceDefinition | undefined>();
   for (const { plural, group } of Object.values(GATEWAY_RESOURCES)) {
     const name = `${plural}.${group}`;
-    const one = (await client.get(customResourceDefinitions, '', name, { signal }).catch(ignoring('NotFound'))) ?? undefined;
+    const one =
+      (await client.get(customResourceDefinitions, '', name, { signal }).catch(ignoring('NotFound'))) ?? undefined;
     if (one !== undefined && revisionOf(one) === undefined) return;
     if (one === undefined || (revisionOf(one) ?? 0) < REVISION || ownsSpec(one)) found.set(name, one);
   }
@@ -71,7 +75,11 @@ async function write(
   signal: AbortSignal,
 ): Promise<CustomResourceDefinition> {
   const marked = (generation = 1): CustomResourceDefinition => {
-    const annotations = { ...old?.metadata?.annotations, ...wanted.metadata?.annotations, [WRITTEN]: `${REVISION}/${generation}` };
+    const annotations = {
+      ...old?.metadata?.annotations,
+      ...wanted.metadata?.annotations,
+      [WRITTEN]: `${REVISION}/${generation}`,
+    };
     return { ...wanted, metadata: { ...wanted.metadata, ...old?.metadata, annotations } };
   };
   if (old === undefined) return client.create(customResourceDefinitions, marked(), { signal });

@@ -1,4 +1,27 @@
-import { type Check, checked, choice, distinctSections, DOMAIN_NAME, HOSTNAME, integer, keyedBy, list, LOCAL_REFERENCE, NOT_EMPTY, object, PARENT, PORT, reference, type Schema, SET, statusByParent, STRING, text, union, withDefault } from './schema-parts.ts';
+import {
+  type Check,
+  checked,
+  choice,
+  distinctSections,
+  DOMAIN_NAME,
+  HOSTNAME,
+  integer,
+  keyedBy,
+  list,
+  LOCAL_REFERENCE,
+  NOT_EMPTY,
+  object,
+  PARENT,
+  PORT,
+  reference,
+  type Schema,
+  SET,
+  statusByParent,
+  STRING,
+  text,
+  union,
+  withDefault,
+} from './schema-parts.ts';
 
 const RULES_MAX = 16;
 const MATCHES_MAX = 128;
@@ -54,10 +77,10 @@ const FILTERS = {
       {
         'backendRef!': backend(),
         percent: integer({ minimum: 0, maximum: 100 }),
-        fraction: object({ 'numerator!': integer({ minimum: 0 }), denominator: integer({ default: 100, minimum: 1 }) }, [
-          'self.numerator <= self.denominator',
-          'the numerator may not exceed the denominator',
-        ]),
+        fraction: object(
+          { 'numerator!': integer({ minimum: 0 }), denominator: integer({ default: 100, minimum: 1 }) },
+          ['self.numerator <= self.denominator', 'the numerator may not exceed the denominator'],
+        ),
       },
       ['!has(self.percent) || !has(self.fraction)', 'percent and fraction exclude each other'],
     ),
@@ -78,7 +101,11 @@ const FILTERS = {
     'cors',
     object({
       allowOrigins: allowed(
-        text(1, 253, String.raw`(^\*$)|(^(http(s)?):\/\/(((\*\.)?([a-zA-Z0-9\-]+\.)*[a-zA-Z0-9-]+|\*)(:([0-9]{1,5}))?)$)`),
+        text(
+          1,
+          253,
+          String.raw`(^\*$)|(^(http(s)?):\/\/(((\*\.)?([a-zA-Z0-9\-]+\.)*[a-zA-Z0-9-]+|\*)(:([0-9]{1,5}))?)$)`,
+        ),
         64,
       ),
       allowMethods: allowed(choice(...METHODS, '*'), 9),
@@ -92,7 +119,10 @@ const FILTERS = {
 
 function filters(types: readonly (keyof typeof FILTERS)[], ...checks: Check[]): Schema {
   const fields = Object.fromEntries(types.map((type): readonly [string, Schema] => FILTERS[type]));
-  const one = object({ 'type!': choice(...types), ...fields }, ...union(Object.fromEntries(types.map((type) => [type, FILTERS[type][0]]))));
+  const one = object(
+    { 'type!': choice(...types), ...fields },
+    ...union(Object.fromEntries(types.map((type) => [type, FILTERS[type][0]]))),
+  );
   const once = types
     .filter((type) => type !== 'RequestMirror' && type !== 'ExtensionRef')
     .map((type): Check => [`size(self.filter(f, f.type == '${type}')) < 2`, `the filter ${type} may appear once`]);
@@ -101,8 +131,14 @@ function filters(types: readonly (keyof typeof FILTERS)[], ...checks: Check[]): 
 
 /** The rules of a route with matches. CEL's cost estimate allows no loop for their sum. */
 function rules(rule: Schema, more: Schema = {}): Schema {
-  const counts = Array.from({ length: RULES_MAX }, (_, i) => `(size(self) > ${i} && has(self[${i}].matches) ? size(self[${i}].matches) : 0)`);
-  return checked(list(rule, RULES_MAX, more), [`${counts.join(' + ')} <= ${MATCHES_MAX}`, `a route may have ${MATCHES_MAX} matches in all`]);
+  const counts = Array.from(
+    { length: RULES_MAX },
+    (_, i) => `(size(self) > ${i} && has(self[${i}].matches) ? size(self[${i}].matches) : 0)`,
+  );
+  return checked(list(rule, RULES_MAX, more), [
+    `${counts.join(' + ')} <= ${MATCHES_MAX}`,
+    `a route may have ${MATCHES_MAX} matches in all`,
+  ]);
 }
 
 function route(spec: Readonly<Record<string, Schema>>): Record<string, Schema> {
@@ -116,12 +152,18 @@ const HTTP_FILTERS = filters(Object.keys(FILTERS) as (keyof typeof FILTERS)[], [
 
 const IS_REGEX = "self.type == 'RegularExpression'";
 const HTTP_PATH = object(
-  { type: withDefault(choice('Exact', 'PathPrefix', 'RegularExpression'), ROOT.type), value: withDefault(text(undefined, 1024), ROOT.value) },
+  {
+    type: withDefault(choice('Exact', 'PathPrefix', 'RegularExpression'), ROOT.type),
+    value: withDefault(text(undefined, 1024), ROOT.value),
+  },
   [
     `${IS_REGEX} || self.value.matches(r"""^/([-A-Za-z0-9/._~!$&'()*+,;=:@]|%[0-9a-fA-F]{2})*$""")`,
     "a path must begin with '/' and hold only the characters of a URL's path",
   ],
-  [`${IS_REGEX} || !self.value.matches('//|%2[fF]|/[.][.]?(/|$)')`, "a path may not hold '//', '%2F', or the segments '.' and '..'"],
+  [
+    `${IS_REGEX} || !self.value.matches('//|%2[fF]|/[.][.]?(/|$)')`,
+    "a path may not hold '//', '%2F', or the segments '.' and '..'",
+  ],
 );
 
 function prefixChecks(field: string): Check[] {
@@ -139,7 +181,12 @@ const HTTP_RULE = object(
   {
     name: DOMAIN_NAME,
     matches: list(
-      object({ path: withDefault(HTTP_PATH, ROOT), method: choice(...METHODS), headers: valueMatches(4096), queryParams: valueMatches(1024) }),
+      object({
+        path: withDefault(HTTP_PATH, ROOT),
+        method: choice(...METHODS),
+        headers: valueMatches(4096),
+        queryParams: valueMatches(1024),
+      }),
       64,
       { default: [{ path: ROOT }] },
     ),
@@ -161,7 +208,10 @@ const GRPC_FILTERS = filters(['ResponseHeaderModifier', 'RequestHeaderModifier',
 const GRPC_METHOD = object(
   { type: MATCH_TYPE, service: text(undefined, 1024), method: text(undefined, 1024) },
   ['has(self.service) || has(self.method)', 'service or method must be set'],
-  [`${IS_REGEX} || !has(self.service) || self.service.matches('^(?i)[.]?[a-z_][a-z_0-9]*([.][a-z_][a-z_0-9]*)*$')`, 'service must be names joined by dots'],
+  [
+    `${IS_REGEX} || !has(self.service) || self.service.matches('^(?i)[.]?[a-z_][a-z_0-9]*([.][a-z_][a-z_0-9]*)*$')`,
+    'service must be names joined by dots',
+  ],
   [`${IS_REGEX} || !has(self.method) || self.method.matches('^(?i)[a-z_][a-z_0-9]*$')`, 'method must be one name'],
 );
 const GRPC_RULE = object({
@@ -171,11 +221,18 @@ const GRPC_RULE = object({
   backendRefs: list(backend({ weight: WEIGHT, filters: GRPC_FILTERS }), 16),
 });
 
-const STREAM_RULES = list(object({ name: DOMAIN_NAME, 'backendRefs!': list(backend({ weight: WEIGHT }), 16, NOT_EMPTY) }), 1, NOT_EMPTY);
+const STREAM_RULES = list(
+  object({ name: DOMAIN_NAME, 'backendRefs!': list(backend({ weight: WEIGHT }), 16, NOT_EMPTY) }),
+  1,
+  NOT_EMPTY,
+);
 
 /** The fields `spec` and `status` of each kind of route. */
 export const ROUTE_SCHEMAS = {
-  HTTPRoute: route({ hostnames: list(HOSTNAME, 16), rules: rules(HTTP_RULE, { ...NOT_EMPTY, default: [{ matches: [{ path: ROOT }] }] }) }),
+  HTTPRoute: route({
+    hostnames: list(HOSTNAME, 16),
+    rules: rules(HTTP_RULE, { ...NOT_EMPTY, default: [{ matches: [{ path: ROOT }] }] }),
+  }),
   GRPCRoute: route({ hostnames: list(HOSTNAME, 16), rules: rules(GRPC_RULE) }),
   TLSRoute: route({
     'hostnames!': checked(list(HOSTNAME, 1024, NOT_EMPTY), ['!self.exists(h, isIP(h))', 'an address is no hostname']),

@@ -16,7 +16,13 @@ export function object(fields: Readonly<Record<string, Schema>>, ...checks: Chec
 }
 
 export function list(items: Schema, maxItems?: number, more: Schema = {}): Schema {
-  return { type: 'array', items, ...(maxItems === undefined ? {} : { maxItems }), 'x-kubernetes-list-type': 'atomic', ...more };
+  return {
+    type: 'array',
+    items,
+    ...(maxItems === undefined ? {} : { maxItems }),
+    'x-kubernetes-list-type': 'atomic',
+    ...more,
+  };
 }
 
 /** Makes a list one whose entries differ in this field. */
@@ -25,7 +31,12 @@ export function keyedBy(field: string): Schema {
 }
 
 export function text(minLength: number | undefined, maxLength: number, pattern?: string): Schema {
-  return { type: 'string', maxLength, ...(minLength === undefined ? {} : { minLength }), ...(pattern === undefined ? {} : { pattern }) };
+  return {
+    type: 'string',
+    maxLength,
+    ...(minLength === undefined ? {} : { minLength }),
+    ...(pattern === undefined ? {} : { pattern }),
+  };
 }
 
 export function choice(...values: string[]): Schema {
@@ -103,6 +114,10 @@ export const CONDITIONS = list(
 
 /** A status that holds each controller's conditions about one parent. */
 export function statusByParent(field: string, parent: string, maxItems: number): Schema {
-  const entry = { [`${parent}!`]: PARENT, 'controllerName!': CONTROLLER, 'conditions!': { ...CONDITIONS, ...NOT_EMPTY } };
+  const entry = {
+    [`${parent}!`]: PARENT,
+    'controllerName!': CONTROLLER,
+    'conditions!': { ...CONDITIONS, ...NOT_EMPTY },
+  };
   return object({ [`${field}!`]: list(object(entry), maxItems) });
 }

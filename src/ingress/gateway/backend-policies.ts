@@ -27,7 +27,9 @@ export class BackendPolicies {
   /** All policies that name this port of a Service. The first counts: one for the port goes before one for the whole Service. */
   of(namespace: string, name: string, portName: string | undefined): ReadPolicy[] {
     const sections = portName === undefined ? [undefined] : [portName, undefined];
-    const found = sections.flatMap((sectionName) => this.#naming(namespace, { name, ...(sectionName === undefined ? {} : { sectionName }) }));
+    const found = sections.flatMap((sectionName) =>
+      this.#naming(namespace, { name, ...(sectionName === undefined ? {} : { sectionName }) }),
+    );
     return found.map((policy) => {
       const read = this.#read.get(policy) ?? this.#judge(policy);
       this.#read.set(policy, read);
@@ -39,7 +41,9 @@ export class BackendPolicies {
     return this.#policies.filter(
       ({ metadata, spec }) =>
         metadata?.namespace === namespace &&
-        spec.targetRefs.some((one) => one.group === '' && one.kind === 'Service' && one.name === name && one.sectionName === sectionName),
+        spec.targetRefs.some(
+          (one) => one.group === '' && one.kind === 'Service' && one.name === name && one.sectionName === sectionName,
+        ),
     );
   }
 
@@ -49,7 +53,8 @@ export class BackendPolicies {
     const own = known === undefined ? readAuthorities(policy, caCertificateRefs, [], this.#cluster) : undefined;
     const faults = [
       own?.refusal,
-      known !== undefined && known !== 'System' && { reason: 'Invalid', message: 'The only well-known authorities are "System"' },
+      known !== undefined &&
+        known !== 'System' && { reason: 'Invalid', message: 'The only well-known authorities are "System"' },
       subjectAltNames.length > 0 &&
         !subjectAltNames.some((one) => one.hostname === hostname) && {
           reason: 'Invalid',
@@ -57,12 +62,15 @@ export class BackendPolicies {
         },
     ];
     const fault = faults.find((one) => typeof one === 'object');
-    const hasLost = targetRefs.every((target) => ![policy, undefined].includes(this.#naming(policy.metadata?.namespace, target)[0]));
+    const hasLost = targetRefs.every(
+      (target) => ![policy, undefined].includes(this.#naming(policy.metadata?.namespace, target)[0]),
+    );
     return {
       policy,
       check: fault === undefined ? { hostname, ...(own === undefined ? {} : { authorities: own.pem }) } : undefined,
       refusal: hasLost ? { reason: 'Conflicted', message: 'An older policy has the same target' } : fault,
-      unresolved: own?.fault?.reason === 'InvalidCACertificateKind' ? { ...own.fault, reason: 'InvalidKind' } : own?.fault,
+      unresolved:
+        own?.fault?.reason === 'InvalidCACertificateKind' ? { ...own.fault, reason: 'InvalidKind' } : own?.fault,
     };
   }
 }

@@ -15,9 +15,14 @@ const FEATURES = `
 
 /** The status of a class that names this controller. @param time now, as RFC 3339 */
 export function classStatus(object: GatewayClass, time: string): object {
-  const fault = object.spec.parametersRef && { reason: 'InvalidParameters', message: 'This controller takes no parameters' };
+  const fault = object.spec.parametersRef && {
+    reason: 'InvalidParameters',
+    message: 'This controller takes no parameters',
+  };
   return {
     conditions: stamped([verdict('Accepted', fault)], object.status?.conditions, object, time),
-    supportedFeatures: FEATURES.trim().split(/\s+/).map((name) => ({ name })),
+    supportedFeatures: FEATURES.trim()
+      .split(/\s+/)
+      .map((name) => ({ name })),
   };
 }

@@ -14,8 +14,10 @@ export class EnginePorts {
   /** @param services the names of the Gateways' Services, oldest Gateway first */
   constructor(services: readonly string[], cluster: ClusterView) {
     for (const service of services)
-      for (const { port, protocol = 'TCP', targetPort } of cluster.service(INGRESS_SERVICE.namespace, service)?.spec?.ports ?? []) {
-        const isOurs = typeof targetPort === 'number' && targetPort >= PORTS.first && targetPort < PORTS.first + PORTS.count;
+      for (const { port, protocol = 'TCP', targetPort } of cluster.service(INGRESS_SERVICE.namespace, service)?.spec
+        ?.ports ?? []) {
+        const isOurs =
+          typeof targetPort === 'number' && targetPort >= PORTS.first && targetPort < PORTS.first + PORTS.count;
         if (!isOurs || this.#taken.has(targetPort)) continue;
         this.#known.set(`${service} ${socketOf({ port, protocol })}`, targetPort);
         this.#taken.add(targetPort);

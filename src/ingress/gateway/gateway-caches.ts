@@ -5,12 +5,7 @@ import { Doorbell } from '../../process/doorbell.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { unlessAborted } from '../../process/until-aborted.ts';
 import { OptionalKind, type OptionalKindOptions } from '../caches/optional-kind.ts';
-import {
-  GATEWAY_CONTROLLER,
-  GATEWAY_RESOURCES,
-  type GatewayClass,
-  type GatewayObjects,
-} from './gateway-objects.ts';
+import { GATEWAY_CONTROLLER, GATEWAY_RESOURCES, type GatewayClass, type GatewayObjects } from './gateway-objects.ts';
 import { classStatus } from './class-status.ts';
 import { StatusWriter } from './status-writer.ts';
 

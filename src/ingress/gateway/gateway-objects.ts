@@ -59,7 +59,10 @@ export interface Gateway extends KubeObject {
     readonly infrastructure?: { readonly parametersRef?: Reference };
     readonly allowedListeners?: { readonly namespaces?: Namespaces };
     readonly tls?: {
-      readonly frontend?: { readonly default?: ClientTls; readonly perPort?: readonly { readonly port: number; readonly tls: ClientTls }[] };
+      readonly frontend?: {
+        readonly default?: ClientTls;
+        readonly perPort?: readonly { readonly port: number; readonly tls: ClientTls }[];
+      };
       readonly backend?: { readonly clientCertificateRef?: Reference };
     };
   };
@@ -234,7 +237,12 @@ export function isGranted(
 /** Whether the reference, which stands in `from`, names this Gateway or ListenerSet. */
 export function refersTo(from: KubeObject, reference: Reference, parent: KubeObject): boolean {
   const { group = GATEWAY_GROUP, kind = 'Gateway', namespace = from.metadata?.namespace, name } = reference;
-  return name === parent.metadata?.name && namespace === parent.metadata.namespace && kind === parent.kind && group === GATEWAY_GROUP;
+  return (
+    name === parent.metadata?.name &&
+    namespace === parent.metadata.namespace &&
+    kind === parent.kind &&
+    group === GATEWAY_GROUP
+  );
 }
 
 /** Why a condition is false. */

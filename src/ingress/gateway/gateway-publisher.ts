@@ -53,7 +53,11 @@ export class GatewayPublisher {
     let written = 0;
     for (const { object, status } of statusesOf(plan, objects, { refused, addresses, time: rfc3339(nowMs) })) {
       const resource = Object.values(GATEWAY_RESOURCES).find(({ kind }) => kind === object.kind);
-      if (resource !== undefined && (await attempt(this.#writer.write<KubeObject>(resource, object, status, signal))) === true) written += 1;
+      if (
+        resource !== undefined &&
+        (await attempt(this.#writer.write<KubeObject>(resource, object, status, signal))) === true
+      )
+        written += 1;
       if (written >= WRITES_MIN && isOutdated()) break;
     }
     const left = this.#caches.services.lister
@@ -75,11 +79,7 @@ export class GatewayPublisher {
     return this.#caches.services.lister.get(INGRESS_SERVICE.namespace, service);
   }
 
-  async #publishService(
-    planned: PlannedGateway,
-    problems: Problem[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #publishService(planned: PlannedGateway, problems: Problem[], signal: AbortSignal): Promise<void> {
     const { client, nodeName, address } = this.#options;
     const { gateway, service: name } = planned;
     const [found, frontends] = [this.#serviceOf(planned), planned.ports.map(({ frontend }) => frontend)];

@@ -49,21 +49,37 @@ export function planPort(port: Port): PlannedPort {
   const isHttp = ({ listener }: ReadListener): boolean => listener.protocol.startsWith('HTTP');
   const clientCheck = listeners.find((one) => one.clientCheck !== undefined)?.clientCheck;
   // HTTPS takes its hosts through the streams too, when it shares the port. Its routes need no stream of their own.
-  const streams = sites.filter(({ host, chosen }) => !isHttp(chosen) || host === chosen.host).map((site) => streamOf(site, port));
+  const streams = sites
+    .filter(({ host, chosen }) => !isHttp(chosen) || host === chosen.host)
+    .map((site) => streamOf(site, port));
   const frontend: Frontend = {
     id,
-    ports: [{ port: port.port, publicPort: listeners[0]?.listener.port ?? 0, isTls: protocols.has('HTTPS') || protocols.has('TLS'), isUdp: protocols.has('UDP') }],
+    ports: [
+      {
+        port: port.port,
+        publicPort: listeners[0]?.listener.port ?? 0,
+        isTls: protocols.has('HTTPS') || protocols.has('TLS'),
+        isUdp: protocols.has('UDP'),
+      },
+    ],
     hasDeepWildcards: true,
     ...(listeners.every(isHttp) ? {} : { streams }),
     ...(clientCheck === undefined ? {} : { clientCheck }),
     ...(protocols.has('HTTPS') && listeners.length > 1 ? { listenerHosts: listeners.map(({ host }) => host) } : {}),
   };
-  return { listeners, frontend, routes: sites.filter(({ chosen }) => isHttp(chosen)).flatMap((site) => routesOf(site, id, port)) };
+  return {
+    listeners,
+    frontend,
+    routes: sites.filter(({ chosen }) => isHttp(chosen)).flatMap((site) => routesOf(site, id, port)),
+  };
 }
 
 function sitesOf({ listeners, attachments }: Port): Site[] {
   const own = attachments.filter(({ listener }) => listener.isServed && listeners.includes(listener));
-  const byHost = Map.groupBy(own.flatMap((one, age) => one.hosts.map((host) => ({ ...one, host, age }))), ({ host }) => host);
+  const byHost = Map.groupBy(
+    own.flatMap((one, age) => one.hosts.map((host) => ({ ...one, host, age }))),
+    ({ host }) => host,
+  );
   const wide = [...byHost.keys()].filter((host) => host === '' || host.startsWith('*'));
   return [...new Set([...listeners.map(({ host }) => host), ...byHost.keys()])].flatMap((host) => {
     const chosen = listenerFor(host, listeners);
@@ -87,13 +103,26 @@ function routesOf({ host, chosen, candidates }: Site, frontend: string, { gatewa
   // Without any route the host would be unknown, and fall to a less specific listener.
   if (entries.length === 0) {
     const owner = ownerOf(gateway, GATEWAY_VERSION, 'Gateway');
-    return [{ owner, frontend, host, match: { type: 'prefix', path: '/' }, filters: {}, backends: [{ ...NOWHERE, statusWithoutServers: 404 }] }];
+    return [
+      {
+        owner,
+        frontend,
+        host,
+        match: { type: 'prefix', path: '/' },
+        filters: {},
+        backends: [{ ...NOWHERE, statusWithoutServers: 404 }],
+      },
+    ];
   }
   return entries.map(({ read: { route, guards }, rule, match, backends, isBroken }): Route => {
     const place = { owner: ownerOf(route, GATEWAY_VERSION, route.kind ?? ''), frontend, host, match };
     if (guards.isClosed === true) return { ...place, filters: guards, backends: [] };
     if (isBroken) return { ...place, filters: {}, backends: [NOWHERE] };
-    return { ...place, filters: { ...ruleFilters(rule, match, chosen.listener), ...guards }, backends: backends.map((one) => shownTo(one, identity)) };
+    return {
+      ...place,
+      filters: { ...ruleFilters(rule, match, chosen.listener), ...guards },
+      backends: backends.map((one) => shownTo(one, identity)),
+    };
   });
 }
 
@@ -113,5 +142,7 @@ function streamOf({ host, chosen, candidates: [first] }: Site, { identity }: Por
 
 /** The Gateway's own certificate goes to checked servers alone. */
 function shownTo(backend: Backend, identity: string | undefined): Backend {
-  return backend.check === undefined || identity === undefined ? backend : { ...backend, check: { ...backend.check, identity } };
+  return backend.check === undefined || identity === undefined
+    ? backend
+    : { ...backend, check: { ...backend.check, identity } };
 }

@@ -1,7 +1,16 @@
 import { matchesLabels, selectorOf } from '../../api/selector.ts';
 import type { ClusterView } from '../plan/cluster-view.ts';
 import type { ClientCheck } from '../plan/route-plan.ts';
-import { type Fault, type Gateway, GATEWAY_GROUP, type GatewayObjects, type GatewayRoute, type Listener, type ListenerSet, type Namespaces } from './gateway-objects.ts';
+import {
+  type Fault,
+  type Gateway,
+  GATEWAY_GROUP,
+  type GatewayObjects,
+  type GatewayRoute,
+  type Listener,
+  type ListenerSet,
+  type Namespaces,
+} from './gateway-objects.ts';
 import { readAuthorities, readCertificate } from './tls-references.ts';
 
 /** A listener of a Gateway or of one of its ListenerSets, and what is wrong with it. */
@@ -34,14 +43,22 @@ const KINDS: ReadonlyMap<string, readonly string[]> = new Map([
  * Judges each listener as the specification of Gateway API asks. Rivals within one object all lose; otherwise the Gateway wins,
  * then the earlier ListenerSet.
  */
-export function readListeners(gateway: Gateway, sets: readonly ListenerSet[], { grants }: GatewayObjects, cluster: ClusterView): ReadListener[] {
+export function readListeners(
+  gateway: Gateway,
+  sets: readonly ListenerSet[],
+  { grants }: GatewayObjects,
+  cluster: ClusterView,
+): ReadListener[] {
   const read: ReadListener[] = [];
   for (const parent of [gateway, ...sets]) {
     const earlier = read.filter(({ conflict }) => conflict === undefined).map(({ listener }) => listener);
     for (const listener of parent.spec.listeners) {
       const { kinds, wrongKinds } = kindsOf(listener);
-      const endsTls = listener.protocol === 'HTTPS' || (listener.protocol === 'TLS' && listener.tls?.mode !== 'Passthrough');
-      const found = (endsTls ? (listener.tls?.certificateRefs ?? []) : []).map((one) => readCertificate(parent, one, grants, cluster));
+      const endsTls =
+        listener.protocol === 'HTTPS' || (listener.protocol === 'TLS' && listener.tls?.mode !== 'Passthrough');
+      const found = (endsTls ? (listener.tls?.certificateRefs ?? []) : []).map((one) =>
+        readCertificate(parent, one, grants, cluster),
+      );
       const wrongSecret = found.find(({ fault }) => fault !== undefined)?.fault;
       const clients = readClientCheck(listener, gateway, grants, cluster);
       const refusal = KINDS.has(listener.protocol)
@@ -71,13 +88,22 @@ export function socketOf({ port, protocol }: Pick<Listener, 'port' | 'protocol'>
 }
 
 /** Whether the listener takes routes of this kind and namespace. */
-export function allowsRoute({ listener, kinds, parent }: ReadListener, route: GatewayRoute, objects: GatewayObjects): boolean {
+export function allowsRoute(
+  { listener, kinds, parent }: ReadListener,
+  route: GatewayRoute,
+  objects: GatewayObjects,
+): boolean {
   const wanted = { from: 'Same', ...listener.allowedRoutes?.namespaces };
   return kinds.includes(route.kind ?? '') && allowsNamespace(wanted, parent, route.metadata?.namespace ?? '', objects);
 }
 
 /** Whether the parent's choice of namespaces includes this one. */
-export function allowsNamespace({ from, selector }: Namespaces, parent: Gateway | ListenerSet, namespace: string, objects: GatewayObjects): boolean {
+export function allowsNamespace(
+  { from, selector }: Namespaces,
+  parent: Gateway | ListenerSet,
+  namespace: string,
+  objects: GatewayObjects,
+): boolean {
   if (from !== 'Selector') return from === 'All' || (from === 'Same' && namespace === parent.metadata?.namespace);
   try {
     const wanted = selectorOf(selector);
@@ -113,7 +139,9 @@ export function sharedHosts({ host }: ReadListener, { spec: { hostnames = [] } }
 function kindsOf({ protocol, allowedRoutes }: Listener): { kinds: readonly string[]; wrongKinds?: Fault } {
   const [served, named] = [KINDS.get(protocol) ?? [], allowedRoutes?.kinds ?? []];
   if (named.length === 0) return { kinds: served };
-  const kinds = named.flatMap(({ group = GATEWAY_GROUP, kind }) => (group === GATEWAY_GROUP && served.includes(kind) ? kind : []));
+  const kinds = named.flatMap(({ group = GATEWAY_GROUP, kind }) =>
+    group === GATEWAY_GROUP && served.includes(kind) ? kind : [],
+  );
   const message = `The protocol ${protocol} takes ${served.join(' and ') || 'no routes'}`;
   return kinds.length < named.length ? { kinds, wrongKinds: { reason: 'InvalidRouteKinds', message } } : { kinds };
 }
@@ -125,10 +153,13 @@ function readClientCheck(
   cluster: ClusterView,
 ): { check?: ClientCheck; refusal?: Fault; unresolved?: Fault | undefined } {
   if (tls?.frontendValidation !== undefined)
-    return { refusal: { reason: 'UnsupportedValue', message: "Closed: move frontendValidation to the Gateway's tls.frontend" } };
+    return {
+      refusal: { reason: 'UnsupportedValue', message: "Closed: move frontendValidation to the Gateway's tls.frontend" },
+    };
   const { frontend } = gateway.spec.tls ?? {};
   const { validation } = frontend?.perPort?.find((one) => one.port === port)?.tls ?? frontend?.default ?? {};
-  if (validation === undefined || (protocol !== 'HTTPS' && (protocol !== 'TLS' || tls?.mode === 'Passthrough'))) return {};
+  if (validation === undefined || (protocol !== 'HTTPS' && (protocol !== 'TLS' || tls?.mode === 'Passthrough')))
+    return {};
   const { pem, fault, refusal } = readAuthorities(gateway, validation.caCertificateRefs, grants, cluster);
   if (refusal !== undefined) return { refusal, unresolved: fault };
   return { check: { authorities: pem, isOptional: validation.mode === 'AllowInsecureFallback' }, unresolved: fault };
@@ -137,10 +168,17 @@ function readClientCheck(
 /** HTTPS and TLS share a port, since the handshake names the host. */
 function conflictOf(listener: Listener, all: readonly Listener[]): Fault | undefined {
   const family = ({ protocol }: Listener): string => protocol.replace('HTTPS', 'TLS');
-  const others = all.filter((one) => one !== listener && socketOf(one) === socketOf(listener) && KINDS.has(one.protocol));
+  const others = all.filter(
+    (one) => one !== listener && socketOf(one) === socketOf(listener) && KINDS.has(one.protocol),
+  );
   const rival = others.find((one) => family(one) !== family(listener));
   if (rival !== undefined)
-    return { reason: 'ProtocolConflict', message: `Port ${listener.port} cannot take both ${rival.protocol} and ${listener.protocol}` };
+    return {
+      reason: 'ProtocolConflict',
+      message: `Port ${listener.port} cannot take both ${rival.protocol} and ${listener.protocol}`,
+    };
   const isTaken = others.some(({ hostname }) => hostname === listener.hostname);
-  return isTaken ? { reason: 'HostnameConflict', message: 'Another listener has the same port and hostname' } : undefined;
+  return isTaken
+    ? { reason: 'HostnameConflict', message: 'Another listener has the same port and hostname' }
+    : undefined;
 }

@@ -3,9 +3,25 @@ import type { ClusterView } from '../plan/cluster-view.ts';
 import { byAge, type Certificate, ownerOf, type RoutePlan } from '../plan/route-plan.ts';
 import { BackendPolicies } from './backend-policies.ts';
 import { EnginePorts } from './engine-ports.ts';
-import { type Fault, type Gateway, GATEWAY_VERSION, type GatewayObjects, type ListenerSet, type ParentReference, refersTo } from './gateway-objects.ts';
+import {
+  type Fault,
+  type Gateway,
+  GATEWAY_VERSION,
+  type GatewayObjects,
+  type ListenerSet,
+  type ParentReference,
+  refersTo,
+} from './gateway-objects.ts';
 import { type Attachment, planPort, type PlannedPort } from './gateway-routes.ts';
-import { allowsNamespace, allowsRoute, listenerFor, type ReadListener, readListeners, sharedHosts, socketOf } from './listeners.ts';
+import {
+  allowsNamespace,
+  allowsRoute,
+  listenerFor,
+  type ReadListener,
+  readListeners,
+  sharedHosts,
+  socketOf,
+} from './listeners.ts';
 import { type ReadRoute, readRoute } from './route-rules.ts';
 import { readCertificate } from './tls-references.ts';
 
@@ -44,14 +60,20 @@ export interface GatewayPlan extends RoutePlan {
 export function planGateways(objects: GatewayObjects, cluster: ClusterView): GatewayPlan {
   const read = objects.gateways.toSorted(byAge).map((gateway) => readGateway(gateway, objects, cluster));
   const { attached, attachments: all } = attachRoutes(read, objects, cluster);
-  const enginePorts = new EnginePorts(read.map(({ service }) => service), cluster);
+  const enginePorts = new EnginePorts(
+    read.map(({ service }) => service),
+    cluster,
+  );
   const gateways = read.map((one): PlannedGateway => {
     const { gateway, service, refusal, identity, listeners } = one;
     const attachments = all.filter(({ listener }) => listeners.includes(listener));
-    const usable = listeners.filter(({ kinds, conflict, isServed }) => conflict === undefined && (isServed || kinds.length > 0));
+    const usable = listeners.filter(
+      ({ kinds, conflict, isServed }) => conflict === undefined && (isServed || kinds.length > 0),
+    );
     const ports = Array.from(Map.groupBy(usable, ({ listener }) => socketOf(listener))).flatMap(([socket, own]) => {
       // A port whose certificate is still missing has no frontend, but HTTP may be needed to get that certificate.
-      const port = refusal === undefined && own.some(({ isServed }) => isServed) ? enginePorts.of(service, socket) : undefined;
+      const port =
+        refusal === undefined && own.some(({ isServed }) => isServed) ? enginePorts.of(service, socket) : undefined;
       return port === undefined ? [] : planPort({ gateway, identity: identity.pem, port, listeners: own, attachments });
     });
     return { ...one, attachments, ports };
@@ -73,8 +95,16 @@ function readGateway(gateway: Gateway, objects: GatewayObjects, cluster: Cluster
   const sets = objects.listenerSets
     .filter((set) => refersTo(set, set.spec.parentRef, gateway))
     .toSorted(byAge)
-    .map((set) => ({ set, isAllowed: allowsNamespace(allowedListeners?.namespaces ?? {}, gateway, set.metadata?.namespace ?? '', objects) }));
-  const listeners = readListeners(gateway, sets.flatMap(({ set, isAllowed }) => (isAllowed ? set : [])), objects, cluster);
+    .map((set) => ({
+      set,
+      isAllowed: allowsNamespace(allowedListeners?.namespaces ?? {}, gateway, set.metadata?.namespace ?? '', objects),
+    }));
+  const listeners = readListeners(
+    gateway,
+    sets.flatMap(({ set, isAllowed }) => (isAllowed ? set : [])),
+    objects,
+    cluster,
+  );
   const own = tls?.backend?.clientCertificateRef;
   return {
     gateway,
@@ -88,7 +118,8 @@ function readGateway(gateway: Gateway, objects: GatewayObjects, cluster: Cluster
 
 function refusalOf({ spec }: Gateway, listeners: readonly ReadListener[]): Fault | undefined {
   const { addresses = [], infrastructure } = spec;
-  if (infrastructure?.parametersRef !== undefined) return { reason: 'InvalidParameters', message: 'This class takes no parameters' };
+  if (infrastructure?.parametersRef !== undefined)
+    return { reason: 'InvalidParameters', message: 'This class takes no parameters' };
   if (addresses.some(({ type = 'IPAddress', value }) => type !== 'IPAddress' || value?.includes(':')))
     return { reason: 'UnsupportedAddress', message: 'A Gateway can have one IPv4 address' };
   const isUseless = listeners.every(({ refusal, conflict }) => (refusal ?? conflict) !== undefined);
@@ -96,9 +127,16 @@ function refusalOf({ spec }: Gateway, listeners: readonly ReadListener[]): Fault
 }
 
 /** Attachments come oldest route first. */
-function attachRoutes(gateways: readonly ReadGateway[], objects: GatewayObjects, cluster: ClusterView): { attached: PlannedRoute[]; attachments: Attachment[] } {
+function attachRoutes(
+  gateways: readonly ReadGateway[],
+  objects: GatewayObjects,
+  cluster: ClusterView,
+): { attached: PlannedRoute[]; attachments: Attachment[] } {
   const context = { grants: objects.grants, policies: new BackendPolicies(objects.policies, cluster), cluster };
-  const byParent = Map.groupBy(gateways.flatMap(({ listeners }) => listeners), ({ parent }) => parent);
+  const byParent = Map.groupBy(
+    gateways.flatMap(({ listeners }) => listeners),
+    ({ parent }) => parent,
+  );
   const known = gateways.flatMap(({ gateway, sets }) => [gateway, ...sets.map(({ set }) => set)]);
   const attachments: Attachment[] = [];
   const attached = objects.routes.toSorted(byAge).flatMap((route): PlannedRoute[] => {
@@ -111,14 +149,27 @@ function attachRoutes(gateways: readonly ReadGateway[], objects: GatewayObjects,
     const own = new Map<ReadListener, Attachment>();
     const parents = references.map(({ parentRef, listeners }) => {
       const { sectionName, port } = parentRef;
-      const named = listeners.filter(({ listener }) => (sectionName ?? listener.name) === listener.name && (port ?? listener.port) === listener.port);
+      const named = listeners.filter(
+        ({ listener }) => (sectionName ?? listener.name) === listener.name && (port ?? listener.port) === listener.port,
+      );
       const allowed = named.filter((listener) => allowsRoute(listener, route, objects));
-      const shared = allowed.map((listener) => ({ read, listener, hosts: sharedHosts(listener, route) })).filter(({ hosts }) => hosts.length > 0);
+      const shared = allowed
+        .map((listener) => ({ read, listener, hosts: sharedHosts(listener, route) }))
+        .filter(({ hosts }) => hosts.length > 0);
       for (const one of shared) own.set(one.listener, one);
       const refusals = [
-        named.length === 0 && { reason: 'NoMatchingParent', message: 'The parent has no listener of this name and port' },
-        allowed.length === 0 && { reason: 'NotAllowedByListeners', message: 'No listener allows routes of this kind and namespace' },
-        shared.length === 0 && { reason: 'NoMatchingListenerHostname', message: "No listener's hostname fits those of the route" },
+        named.length === 0 && {
+          reason: 'NoMatchingParent',
+          message: 'The parent has no listener of this name and port',
+        },
+        allowed.length === 0 && {
+          reason: 'NotAllowedByListeners',
+          message: 'No listener allows routes of this kind and namespace',
+        },
+        shared.length === 0 && {
+          reason: 'NoMatchingListenerHostname',
+          message: "No listener's hostname fits those of the route",
+        },
       ];
       return { parentRef, refusal: refusals.find((one) => one !== false) };
     });

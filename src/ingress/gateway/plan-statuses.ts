@@ -14,12 +14,17 @@ interface Outcome {
 }
 
 /** The status of each object that concerns our Gateways, or that still has an entry of ours. */
-export function* statusesOf(plan: GatewayPlan, objects: GatewayObjects, { refused, addresses, time }: Outcome): Generator<{ object: KubeObject; status: object }> {
+export function* statusesOf(
+  plan: GatewayPlan,
+  objects: GatewayObjects,
+  { refused, addresses, time }: Outcome,
+): Generator<{ object: KubeObject; status: object }> {
   const hasOurs = (entries: readonly { readonly controllerName: string }[] = []): boolean =>
     entries.some(({ controllerName }) => controllerName === GATEWAY_CONTROLLER);
   for (const planned of plan.gateways) {
     yield { object: planned.gateway, status: gatewayStatus(planned, addresses(planned), time) };
-    for (const { set } of planned.sets) yield { object: set, status: listenerSetStatus(planned, set, addresses(planned), time) };
+    for (const { set } of planned.sets)
+      yield { object: set, status: listenerSetStatus(planned, set, addresses(planned), time) };
   }
   const attached = new Map(plan.attached.map((planned) => [planned.route, planned]));
   for (const route of objects.routes) {
@@ -32,6 +37,7 @@ export function* statusesOf(plan: GatewayPlan, objects: GatewayObjects, { refuse
   );
   for (const policy of objects.policies) {
     const own = uses.filter(({ read }) => read.policy === policy);
-    if (own.length > 0 || hasOurs(policy.status?.ancestors)) yield { object: policy, status: policyStatus(policy, own, time) };
+    if (own.length > 0 || hasOurs(policy.status?.ancestors))
+      yield { object: policy, status: policyStatus(policy, own, time) };
   }
 }

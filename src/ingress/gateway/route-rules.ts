@@ -95,7 +95,14 @@ function readBackend(
   reference: BackendReference,
   { grants, policies: known, cluster }: RouteContext,
 ): { backend: Backend; policies: readonly ReadPolicy[]; fault?: Fault } {
-  const { group = '', kind = 'Service', namespace = route.metadata?.namespace ?? '', name, port = 0, weight = 1 } = reference;
+  const {
+    group = '',
+    kind = 'Service',
+    namespace = route.metadata?.namespace ?? '',
+    name,
+    port = 0,
+    weight = 1,
+  } = reference;
   const isGrpc = route.kind === 'GRPCRoute';
   const nowhere = { ...NOWHERE, weight, statusWithoutServers: isGrpc ? 503 : 500 };
   const broken = (reason: string, message: string) => ({ backend: nowhere, policies: [], fault: { reason, message } });
@@ -105,12 +112,22 @@ function readBackend(
   const found = serviceServers({ namespace, name, port, isUdp: route.kind === 'UDPRoute' }, cluster);
   if (found.problem !== undefined) return broken('BackendNotFound', found.problem);
   const protocol = isGrpc ? 'h2c' : (protocolOf(found) ?? 'http');
-  const backend: Backend = { weight, servers: found.servers, protocol, serverName: [found.externalName ?? { variable: 'host' }], ...headerFilters(reference.filters) };
-  const policies = route.kind === 'TCPRoute' || route.kind === 'UDPRoute' ? [] : known.of(namespace, name, found.portName);
+  const backend: Backend = {
+    weight,
+    servers: found.servers,
+    protocol,
+    serverName: [found.externalName ?? { variable: 'host' }],
+    ...headerFilters(reference.filters),
+  };
+  const policies =
+    route.kind === 'TCPRoute' || route.kind === 'UDPRoute' ? [] : known.of(namespace, name, found.portName);
   if (policies.length === 0) return { backend, policies };
   const check = policies[0]?.check;
   if (check === undefined) return { backend: nowhere, policies };
-  return { backend: { ...backend, protocol: protocol === 'h2c' ? 'h2' : 'https', serverName: [check.hostname], check }, policies };
+  return {
+    backend: { ...backend, protocol: protocol === 'h2c' ? 'h2' : 'https', serverName: [check.hostname], check },
+    policies,
+  };
 }
 
 /** Exact paths first, then expressions, then the longest prefix; then a method, the most headers, the most query parameters. */

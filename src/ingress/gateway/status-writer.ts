@@ -30,8 +30,7 @@ export class StatusWriter {
     if (this.#written.get(uid) === text) return false;
     const differs = !isDeepStrictEqual(next, object.status);
     try {
-      if (differs)
-        await this.#client.update(resource, { ...object, status: next }, { subresource: 'status', signal });
+      if (differs) await this.#client.update(resource, { ...object, status: next }, { subresource: 'status', signal });
     } catch (error) {
       if (isReason(error, 'Conflict') || isReason(error, 'NotFound')) return true; // the change causes another round
       throw error;

@@ -27,7 +27,8 @@ export function addBackend(config: ConfigFiles, filters: Filters, backend: Backe
     return { backend: config.shared('backend', [answer(503, text)]) };
   }
   const { redirectsToHttps = false, cors, rewrite, redirect, timeoutMs, login, affinity } = filters;
-  const [, address, port] = (backend.servers.length === 1 && affinity === undefined && /^(.*):(\d+)$/.exec(backend.servers.join())) || [];
+  const [, address, port] =
+    (backend.servers.length === 1 && affinity === undefined && /^(.*):(\d+)$/.exec(backend.servers.join())) || [];
   const isByMap = address !== undefined && port !== undefined && redirect === undefined;
   const asked = login === undefined ? '' : config.shared('backend', serverLines(config, login.backend, {}), 'login');
   const name = config.shared('backend', [
@@ -36,13 +37,17 @@ export function addBackend(config: ConfigFiles, filters: Filters, backend: Backe
     ...(cors === undefined ? [] : corsRules(config, cors)),
     ...identityRules(config, asked, filters, engine),
     ...(rewrite === undefined ? [] : rewriteRules(rewrite)),
-    ...(redirect === undefined ? [] : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
+    ...(redirect === undefined
+      ? []
+      : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
     ...[filters, backend].flatMap(({ requestHeaders = [], responseHeaders = [] }) => [
       ...requestHeaders.map((change) => headerRule('http-request', change)),
       ...responseHeaders.map((change) => headerRule('http-after-response', change)),
     ]),
     ...(timeoutMs === undefined ? [] : [`timeout server ${timeoutMs}ms`]),
-    ...(isByMap ? [`http-request set-dst ${routeField('address')}`, `http-request set-dst-port ${routeField('port')}`] : []),
+    ...(isByMap
+      ? [`http-request set-dst ${routeField('address')}`, `http-request set-dst-port ${routeField('port')}`]
+      : []),
     ...serverLines(config, isByMap ? { ...backend, servers: ['0.0.0.0:0'] } : backend, filters),
   ]);
   return isByMap ? { backend: name, address, port } : { backend: name };

@@ -43,7 +43,9 @@ export class ControlSocket {
       const last = batches.pop() ?? '';
       batches.push(...(last.length > BATCH_BYTES ? [last, line] : [last + line]));
     }
-    const additions = batches.filter((lines) => lines !== '').map((lines) => `add map @${version} ${ROUTE_MAP} <<\n${lines}`);
+    const additions = batches
+      .filter((lines) => lines !== '')
+      .map((lines) => `add map @${version} ${ROUTE_MAP} <<\n${lines}`);
     for (const command of [...additions, `commit map @${version} ${ROUTE_MAP}`]) {
       const answer = await this.ask(command, signal);
       // Success is an empty line. No line at all is a process that has died.
@@ -62,7 +64,11 @@ export class ControlSocket {
     const old = await Promise.all(
       Array.from(listed.matchAll(/^(\d+) +worker +(\d+)/gm), async ([, pid = '', reloads]) => {
         const status = await readFileIfThere(`/proc/${pid}/status`).catch(() => '');
-        return { pid, reloads: Number(reloads), bytes: Number(/^RssAnon:\s*(\d+)/m.exec(status ?? '')?.[1] ?? 0) * 1024 };
+        return {
+          pid,
+          reloads: Number(reloads),
+          bytes: Number(/^RssAnon:\s*(\d+)/m.exec(status ?? '')?.[1] ?? 0) * 1024,
+        };
       }),
     );
     const earlier = old.toSorted((a, b) => b.reloads - a.reloads).slice(0, -1);
@@ -71,7 +77,10 @@ export class ControlSocket {
     const counted = [];
     for (const one of earlier) {
       const sessions = await this.#send(`@!${one.pid} show sess`, signal);
-      counted.push({ ...one, ids: Array.from(sessions.matchAll(/^0x[\da-f]+(?=: (?!.* fe=GLOBAL ))/gm), ([id]) => id) });
+      counted.push({
+        ...one,
+        ids: Array.from(sessions.matchAll(/^0x[\da-f]+(?=: (?!.* fe=GLOBAL ))/gm), ([id]) => id),
+      });
     }
     let ended = 0;
     for (const { pid, bytes, ids } of counted.toSorted((a, b) => a.ids.length - b.ids.length)) {

@@ -55,7 +55,14 @@ export class Haproxy implements IngressEngine {
   readonly #control: ControlSocket;
 
   constructor(options: HaproxyOptions) {
-    this.#options = { root: '/run/bramble/ingress', program: ['/usr/sbin/haproxy'], reload: reloadUnit, socket: SOCKET, oldBytesMax: OLD_BYTES_MAX, ...options };
+    this.#options = {
+      root: '/run/bramble/ingress',
+      program: ['/usr/sbin/haproxy'],
+      reload: reloadUnit,
+      socket: SOCKET,
+      oldBytesMax: OLD_BYTES_MAX,
+      ...options,
+    };
     this.#control = new ControlSocket(this.#options.socket);
   }
 
@@ -134,14 +141,18 @@ export class Haproxy implements IngressEngine {
     // The running process tells by its description whether it differs from these files in more than the map.
     const description = hashOf(fixedText(files));
     const before = existsSync(root) ? await readdir(root) : [];
-    await writeAll(join(root, version), new Map(files).set(MAIN_FILE, `${files.get(MAIN_FILE)}global\n  description ${description}\n`));
+    await writeAll(
+      join(root, version),
+      new Map(files).set(MAIN_FILE, `${files.get(MAIN_FILE)}global\n  description ${description}\n`),
+    );
     await rm(join(root, 'next'), { force: true });
     await symlink(version, join(root, 'next'));
     await rename(join(root, 'next'), join(root, 'current'));
     if ((await this.#control.description(signal)) !== description) await this.#reload(description, signal);
     else if (files.get(MAIN_FILE)?.includes(ROUTE_MAP) === true)
       await this.#control.replaceRoutes(files.get(ROUTE_MAP) ?? '', signal);
-    for (const old of before) if (!['current', version, EARLIER_LOG].includes(old)) await rm(join(root, old), { recursive: true, force: true });
+    for (const old of before)
+      if (!['current', version, EARLIER_LOG].includes(old)) await rm(join(root, old), { recursive: true, force: true });
   }
 
   async #reload(description: string, signal: AbortSignal): Promise<void> {
@@ -150,7 +161,8 @@ export class Haproxy implements IngressEngine {
     await reload(join(root, 'current', MAIN_FILE), signal);
     const untilMs = performance.now() + START_MS;
     while ((await this.#control.description(signal)) !== description) {
-      if (performance.now() > untilMs) throw new Error(`HAProxy has not taken its configuration: "journalctl -u ${UNIT}" says why`);
+      if (performance.now() > untilMs)
+        throw new Error(`HAProxy has not taken its configuration: "journalctl -u ${UNIT}" says why`);
       await sleep(20, undefined, { signal });
     }
     await writeFile(join(root, EARLIER_LOG), logSoFar, { mode: 0o600 });
@@ -166,7 +178,8 @@ function hashOf(text: string): string {
 /** A unit without the socket does not run, or was started by a release whose unit had none. */
 async function reloadUnit(_mainFile: string, signal: AbortSignal): Promise<void> {
   const start = [['link', '--runtime', '--quiet', '--no-reload', UNIT_FILE], ['daemon-reload'], ['restart', UNIT]];
-  for (const words of existsSync(SOCKET) ? [['reload-or-restart', UNIT]] : start) await exec(['systemctl', ...words], { signal });
+  for (const words of existsSync(SOCKET) ? [['reload-or-restart', UNIT]] : start)
+    await exec(['systemctl', ...words], { signal });
 }
 
 async function writeAll(folder: string, files: Files): Promise<void> {

@@ -2,7 +2,20 @@ import type { Backend, Frontend, Route } from '../plan/route-plan.ts';
 import { addBackend } from './backend-section.ts';
 import { NO_HOST, NO_ROUTE, type Ranked, routeRules } from './route-rules.ts';
 import { addStreams } from './stream-sections.ts';
-import { answer, type ConfigFiles, DICE, diceBounds, has, IS, ownerLabel, quoted, ROUTE_MAP, ROUTE_TABLE, routeField, routeValue } from './words.ts';
+import {
+  answer,
+  type ConfigFiles,
+  DICE,
+  diceBounds,
+  has,
+  IS,
+  ownerLabel,
+  quoted,
+  ROUTE_MAP,
+  ROUTE_TABLE,
+  routeField,
+  routeValue,
+} from './words.ts';
 
 /** Settings that all frontends share. */
 export interface EngineOptions {
@@ -23,16 +36,27 @@ const NO_BACKEND: Backend = { weight: 1, servers: [], protocol: 'http' };
 const LOG_FORMAT = `%Ts.%ms %[var(txn.client)] %[${routeField('owner')}] %{+Q,+E}[var(txn.host)] %HM %{+Q,+E}HPO %ST %B %Ta`;
 
 /** Adds the sections that take requests in at one frontend's ports, and those of its routes' backends. */
-export function addFrontend(config: ConfigFiles, frontend: Frontend, own: readonly Route[], options: EngineOptions): void {
+export function addFrontend(
+  config: ConfigFiles,
+  frontend: Frontend,
+  own: readonly Route[],
+  options: EngineOptions,
+): void {
   const lines = binds(config, frontend, options);
   if (lines.length === 0) return;
   const shares = new Set<string>();
   const valueOf = (route: Route, rank: number): string => addRoute(config, { ...route, rank }, shares, options.address);
-  const hosts = Map.groupBy(own.filter(({ isFallback }) => isFallback !== true), ({ host }) => host);
-  const routes = [...hosts.values()].flatMap((all) => all.map((route, rank): Ranked => ({ ...route, rank, value: valueOf(route, rank) })));
+  const hosts = Map.groupBy(
+    own.filter(({ isFallback }) => isFallback !== true),
+    ({ host }) => host,
+  );
+  const routes = [...hosts.values()].flatMap((all) =>
+    all.map((route, rank): Ranked => ({ ...route, rank, value: valueOf(route, rank) })),
+  );
   const fallback = own.find(({ isFallback }) => isFallback === true);
   const isLost = `{ var(txn.route) -m str ${NO_ROUTE} }`;
-  const fallbackRules = fallback === undefined ? [] : [`http-request set-var(txn.route) str(${valueOf(fallback, 0)}) if ${isLost}`];
+  const fallbackRules =
+    fallback === undefined ? [] : [`http-request set-var(txn.route) str(${valueOf(fallback, 0)}) if ${isLost}`];
   config.section(`frontend ${frontend.id}`, [
     ...lines,
     'log ring@access local0',
@@ -55,13 +79,20 @@ export function addFrontend(config: ConfigFiles, frontend: Frontend, own: readon
 function addRoute(config: ConfigFiles, route: Route & { rank: number }, shares: Set<string>, engine: string): string {
   const { rank, filters, match, backends } = route;
   // cert-manager's routes answer their own challenges.
-  const about = { rank, owner: ownerLabel(route.owner), takesChallenges: Number(/^\/\\?\.well-known\/acme-challenge\/./.test(match.path)) };
-  const valueOf = (backend: Backend): string => routeValue({ ...about, ...addBackend(config, filters, backend, engine) });
+  const about = {
+    rank,
+    owner: ownerLabel(route.owner),
+    takesChallenges: Number(/^\/\\?\.well-known\/acme-challenge\/./.test(match.path)),
+  };
+  const valueOf = (backend: Backend): string =>
+    routeValue({ ...about, ...addBackend(config, filters, backend, engine) });
   if (backends.length <= 1) return valueOf(backends[0] ?? NO_BACKEND);
   const [values, bounds] = [backends.map(valueOf), diceBounds(backends)];
   const value = routeValue({ ...about, backend: config.nameOf(JSON.stringify([values, bounds]), 'shares') });
   for (const [index, own] of values.entries())
-    shares.add(`http-request set-var(txn.route) str(${own}) if { var(txn.route) -m str ${value} } { var(txn.dice) -m int lt ${bounds[index]} }`);
+    shares.add(
+      `http-request set-var(txn.route) str(${own}) if { var(txn.route) -m str ${value} } { var(txn.dice) -m int lt ${bounds[index]} }`,
+    );
   return value;
 }
 
@@ -75,13 +106,15 @@ function binds(config: ConfigFiles, frontend: Frontend, { address, certificates 
       // `!*`: the default certificate takes no host by the names that it holds.
       .map(({ host, pem }) => `${config.file(pem, 'pem')} ${host === '' ? '!*' : host}`);
     const verify = clientCheck?.isOptional === true ? 'optional ca-ignore-err all crt-ignore-err all' : 'required';
-    const clients = clientCheck === undefined ? '' : ` ca-file ${config.file(clientCheck.authorities, 'crt')} verify ${verify}`;
+    const clients =
+      clientCheck === undefined ? '' : ` ca-file ${config.file(clientCheck.authorities, 'crt')} verify ${verify}`;
     return `ssl crt-list ${config.list(lines)}${clients}`;
   };
   return ports.flatMap(({ port, isTls, isUdp }) => {
     if (isUdp === true) return [];
     const binding = { socket: `${address}:${port}`, tls: isTls ? tls() : '' };
-    const line = streams === undefined ? `bind ${binding.socket} ${binding.tls}`.trim() : addStreams(config, frontend, binding);
+    const line =
+      streams === undefined ? `bind ${binding.socket} ${binding.tls}`.trim() : addStreams(config, frontend, binding);
     return line === undefined ? [] : `${line}${isTls ? ' alpn h2,http/1.1' : ''}`;
   });
 }
@@ -133,7 +166,8 @@ const PATH_RULES = [
 /** Sets `txn.site` to the most specific host that has routes. A host that is spelled as in its route needs no reading. */
 function hostRules(config: ConfigFiles, { id, hasDeepWildcards }: Frontend, hosts: readonly string[]): string[] {
   for (const host of hosts) if (/^[^*]/.test(host)) config.entry(`host|${id}|${host}`, host);
-  const site = (variable: string): string => `http-request set-var(txn.site) str(host|${id}|),concat(,txn.${variable}),map_str(${ROUTE_MAP})`;
+  const site = (variable: string): string =>
+    `http-request set-var(txn.site) str(host|${id}|),concat(,txn.${variable}),map_str(${ROUTE_MAP})`;
   const wildcards = endings(config, hosts);
   const wildcard = hasDeepWildcards ? `map_end(${wildcards})` : `regsub(^[^.]*,),map_str(${wildcards})`;
   const wellFormed = quoted(String.raw`^(([-\w]+\.)*[-\w]+\.?|\[[\da-fA-F:.]+\]|)(:\d*)?$`);
@@ -152,7 +186,9 @@ function hostRules(config: ConfigFiles, { id, hasDeepWildcards }: Frontend, host
 
 /** Adds a map from the ending of each wildcard among the hosts to that wildcard, the longest first. */
 function endings(config: ConfigFiles, hosts: readonly string[]): string {
-  const wildcards = hosts.filter((host) => host.startsWith('*')).toSorted((a, b) => b.length - a.length || (a < b ? -1 : 1));
+  const wildcards = hosts
+    .filter((host) => host.startsWith('*'))
+    .toSorted((a, b) => b.length - a.length || (a < b ? -1 : 1));
   return config.map(wildcards.map((host) => `${host.slice(1)} ${host}`));
 }
 

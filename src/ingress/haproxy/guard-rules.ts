@@ -47,7 +47,12 @@ export function identityRules(config: ConfigFiles, asked: string, filters: Filte
 
 function passwordRules(config: ConfigFiles, { users }: Passwords): string[] {
   // HAProxy checks these hashes itself.
-  const own = config.shared('userlist', users.filter(({ scheme }) => scheme === 'crypt').map(({ name, hash }) => `user ${quoted(name)} password ${quoted(hash)}`));
+  const own = config.shared(
+    'userlist',
+    users
+      .filter(({ scheme }) => scheme === 'crypt')
+      .map(({ name, hash }) => `user ${quoted(name)} password ${quoted(hash)}`),
+  );
   const hex = (text: string): string => Buffer.from(text).toString('hex').toUpperCase();
   const map = config.map(
     users.map(

@@ -40,7 +40,9 @@ function rankRules(config: ConfigFiles, frontend: string, routes: readonly Ranke
     const { type, path: _path, ...conditions } = route.match;
     if (type === 'regex' || Object.keys(conditions).length > 0) {
       const isBetter = `{ ${routeField('rank', reading.best)} -m int gt ${route.rank} }`;
-      rules.push(`http-request set-var(txn.${reading.best}) str(${route.value}) if ${conditionOf(route, reading)} ${isBetter}`);
+      rules.push(
+        `http-request set-var(txn.${reading.best}) str(${route.value}) if ${conditionOf(route, reading)} ${isBetter}`,
+      );
       continue;
     }
     const key = `${keyOf(route, reading)}${type === 'exact' ? `/${END}` : ''}`;
@@ -100,4 +102,3 @@ function looseRules(config: ConfigFiles, frontend: string, routes: readonly Rank
     `${answer(403, 'This is another spelling of a guarded path.')} if { ${routeField('rank', LOOSE.best)},sub(txn.rank) -m int lt 0 }`,
   ];
 }
-

@@ -11,7 +11,10 @@ export interface Binding {
 }
 
 const REFUSED = ['mode tcp', 'tcp-request content reject'];
-const LOG = ['log ring@access local0', `log-format ${quoted('%Ts.%ms %ci %[var(txn.owner)] %{+Q,+E}[var(sess.name)] TCP %ts %B %Tt')}`];
+const LOG = [
+  'log ring@access local0',
+  `log-format ${quoted('%Ts.%ms %ci %[var(txn.owner)] %{+Q,+E}[var(sess.name)] TCP %ts %B %Tt')}`,
+];
 
 /**
  * Adds the sections of a port with streams. Where TLS must end, the connection goes round to an inner frontend, and the PROXY
@@ -19,8 +22,14 @@ const LOG = ['log ring@access local0', `log-format ${quoted('%Ts.%ms %ci %[var(t
  *
  * @returns the bind line of the frontend for HTTPS on the same port; undefined when there is none
  */
-export function addStreams(config: ConfigFiles, { id, streams = [] }: Frontend, { socket, tls }: Binding): string | undefined {
-  const sorted = streams.toSorted((a, b) => Number(/^\w/.test(b.host)) - Number(/^\w/.test(a.host)) || b.host.length - a.host.length);
+export function addStreams(
+  config: ConfigFiles,
+  { id, streams = [] }: Frontend,
+  { socket, tls }: Binding,
+): string | undefined {
+  const sorted = streams.toSorted(
+    (a, b) => Number(/^\w/.test(b.host)) - Number(/^\w/.test(a.host)) || b.host.length - a.host.length,
+  );
   const inner = (handling: string): string => `abns@bramble-${handling}-${socket.replace(':', '-')}`;
   const bind = (handling: string): string => `bind ${inner(handling)} accept-proxy ${tls}`;
   const choices = (stream: Stream): string[] => {
@@ -38,7 +47,11 @@ export function addStreams(config: ConfigFiles, { id, streams = [] }: Frontend, 
     'tcp-request content set-var(sess.name) req.ssl_sni,lower',
   ];
   const roundTo = (stream: Stream): string => {
-    const lines = ['mode tcp', 'tcp-request content set-log-level silent', `server inner ${inner(stream.handling)} send-proxy-v2`];
+    const lines = [
+      'mode tcp',
+      'tcp-request content set-log-level silent',
+      `server inner ${inner(stream.handling)} send-proxy-v2`,
+    ];
     return `use_backend ${config.shared('backend', lines)} if ${isFor(stream)}`;
   };
   config.section(`frontend ${id}.streams`, [
@@ -67,16 +80,23 @@ function isFor({ host }: Stream): string {
   return `{ var(sess.name) -m ${host.startsWith('*') ? 'end' : 'str'} -- ${quoted(host.replace(/^\*/, ''))} }`;
 }
 
-function streamLines(config: ConfigFiles, { owner, handling, guards = {} }: Stream, { servers, check }: Backend): string[] {
+function streamLines(
+  config: ConfigFiles,
+  { owner, handling, guards = {} }: Stream,
+  { servers, check }: Backend,
+): string[] {
   if (owner === undefined || servers.length === 0) return REFUSED;
   const { allowedSources, deniedSources } = guards;
-  const tls = handling === 'decrypt' && check !== undefined ? `${tlsOptions(config, check)} sni str(${check.hostname})` : '';
+  const tls =
+    handling === 'decrypt' && check !== undefined ? `${tlsOptions(config, check)} sni str(${check.hostname})` : '';
   return [
     'mode tcp',
     `tcp-request content set-var(txn.owner) str(${ownerLabel(owner)})`,
     `tcp-request content track-sc0 var(txn.owner) table ${ROUTE_TABLE}`,
     ...(deniedSources === undefined ? [] : [`tcp-request content reject if { src -f ${config.list(deniedSources)} }`]),
-    ...(allowedSources === undefined ? [] : [`tcp-request content reject unless { src -f ${config.list(allowedSources)} }`]),
+    ...(allowedSources === undefined
+      ? []
+      : [`tcp-request content reject unless { src -f ${config.list(allowedSources)} }`]),
     ...servers.map((server, index) => `server s${index} ${server}${tls}`),
   ];
 }

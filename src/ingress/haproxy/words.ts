@@ -149,7 +149,8 @@ export class ConfigFiles {
 
   /** All files by name. */
   get files(): ReadonlyMap<string, string> {
-    const sorted = (all: ReadonlyMap<string, string>): [string, string][] => [...all].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    const sorted = (all: ReadonlyMap<string, string>): [string, string][] =>
+      [...all].toSorted(([a], [b]) => (a < b ? -1 : 1));
     const main = `${[...this.#sections, ...sorted(this.#shared).map(([, text]) => text)].join('\n')}\n`;
     return new Map([[MAIN_FILE, main], [ROUTE_MAP, this.#entries.join('')], ...sorted(this.#files)]);
   }

@@ -13,7 +13,12 @@ export interface RoutePlan {
 export interface Frontend {
   /** Unique, of letters, digits and `-_.`. */
   readonly id: string;
-  readonly ports: readonly { readonly port: number; readonly publicPort: number; readonly isTls: boolean; readonly isUdp?: boolean }[];
+  readonly ports: readonly {
+    readonly port: number;
+    readonly publicPort: number;
+    readonly isTls: boolean;
+    readonly isUdp?: boolean;
+  }[];
   /** Whether `*.example.org` also stands for `a.b.example.org`. */
   readonly hasDeepWildcards: boolean;
   /** Set for a port that does not only speak HTTP. With TLS a connection takes the stream of its most specific host, else the only one. */

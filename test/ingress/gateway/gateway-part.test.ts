@@ -3,7 +3,11 @@ import type { CustomResourceDefinition } from '../../../src/api/custom/definitio
 import { LOCAL_NAMES } from '../../../src/api/load-balancer.ts';
 import type { Service } from '../../../src/api/objects.ts';
 import { customResourceDefinitions, endpointSlices, services } from '../../../src/client/resources.ts';
-import { GATEWAY_CONTROLLER, GATEWAY_RESOURCES, GATEWAY_VERSION } from '../../../src/ingress/gateway/gateway-objects.ts';
+import {
+  GATEWAY_CONTROLLER,
+  GATEWAY_RESOURCES,
+  GATEWAY_VERSION,
+} from '../../../src/ingress/gateway/gateway-objects.ts';
 import { until } from '../../controller/real-cluster.ts';
 import { skip } from '../rig/programs.ts';
 import { startPart } from '../rig/running-part.ts';

@@ -81,8 +81,14 @@ void t.test('gatewayStatus() says whether the Gateway is accepted and has its ad
     'Programmed:Invalid',
   ]);
   const validation = { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'gone' }] };
-  const guarded = gateway('door', [{ name: 'https', port: 443, protocol: 'HTTPS' }], { tls: { frontend: { default: { validation } } } });
-  t.same(of(guarded), ['Accepted:ListenersNotValid', 'Programmed:Invalid'], 'clients cannot be checked without their authority');
+  const guarded = gateway('door', [{ name: 'https', port: 443, protocol: 'HTTPS' }], {
+    tls: { frontend: { default: { validation } } },
+  });
+  t.same(
+    of(guarded),
+    ['Accepted:ListenersNotValid', 'Programmed:Invalid'],
+    'clients cannot be checked without their authority',
+  );
   const twice = route('twice', { parentRefs: [{ name: 'door' }, { name: 'door', sectionName: 'http' }] });
   t.has(statusOf(gateway('door', [HTTP]), [twice, route('foreign', {}, { namespace: 'other' })]).listeners?.[0], {
     attachedRoutes: 1,

@@ -48,5 +48,12 @@ export function objectsOf(
   routes: readonly GatewayRoute[],
   grants: readonly ReferenceGrant[] = [],
 ): GatewayObjects {
-  return { gateways, routes, grants, listenerSets: [], policies: [], labelsOf: (namespace) => ({ 'kubernetes.io/metadata.name': namespace }) };
+  return {
+    gateways,
+    routes,
+    grants,
+    listenerSets: [],
+    policies: [],
+    labelsOf: (namespace) => ({ 'kubernetes.io/metadata.name': namespace }),
+  };
 }

@@ -51,7 +51,10 @@ export async function startHaproxy(version: Version, mainFile: string, socket: s
   const [starter, words] = [`${socket}.sh`, HAPROXY[version]];
   const line = words[0] === 'env' ? words : words.toSpliced(1, 0, '--argv0', starter);
   await writeFile(starter, `#!/bin/sh\nexec ${line.map((word) => `'${word}'`).join(' ')} "$@"\n`, { mode: 0o700 });
-  const child = spawn(starter, ['-W', '-db', '-f', mainFile, '-S', socket], { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
+  const child = spawn(starter, ['-W', '-db', '-f', mainFile, '-S', socket], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    detached: true,
+  });
   child.stderr.on('data', (chunk: Buffer) => chunk.includes('[ALERT]') && process.stderr.write(chunk));
   await once(child, 'spawn');
   const { pid = Number.NaN } = child;

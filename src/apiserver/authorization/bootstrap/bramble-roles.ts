@@ -23,7 +23,9 @@ const CONTROL_TOKENS = [group('system:bootstrappers:bramble:control')];
 const CONTROL_BOARDS = [group('system:bramble:control-boards')];
 const GATEWAY = 'gateway.networking.k8s.io';
 const GATEWAY_ROUTES = 'grpcroutes httproutes tcproutes tlsroutes udproutes';
-const GATEWAY_KINDS = `backendtlspolicies gatewayclasses gateways listenersets referencegrants ${GATEWAY_ROUTES}`.split(' ');
+const GATEWAY_KINDS = `backendtlspolicies gatewayclasses gateways listenersets referencegrants ${GATEWAY_ROUTES}`.split(
+  ' ',
+);
 const CERTIFICATES = 'system:certificates.k8s.io:certificatesigningrequests';
 
 /**
@@ -67,7 +69,12 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
     allow('get list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
     allow('update', 'networking.k8s.io', 'ingresses/status'),
     allow('create get list watch', 'apiextensions.k8s.io', 'customresourcedefinitions'),
-    allow('patch update', 'apiextensions.k8s.io', 'customresourcedefinitions', GATEWAY_KINDS.map((plural) => `${plural}.${GATEWAY}`)),
+    allow(
+      'patch update',
+      'apiextensions.k8s.io',
+      'customresourcedefinitions',
+      GATEWAY_KINDS.map((plural) => `${plural}.${GATEWAY}`),
+    ),
     allow('list watch', GATEWAY, GATEWAY_KINDS.join(' ')),
     allow('update', GATEWAY, GATEWAY_KINDS.map((plural) => `${plural}/status`).join(' ')),
     // ConfigMaps hold the authorities that clients and backends are checked against.
