@@ -80,7 +80,8 @@ function conditionOf({ host, match }: Route, reading: Reading): string {
     byPath[type],
     ...(method === undefined ? [] : [`{ method ${quoted(method)} }`]),
     ...headers.map((header) => byValue(`req.fhdr("${header.name}")`, header)),
-    ...queries.map((query) => byValue(`url_param("${query.name}",&),url_dec(1)`, query)),
+    // With `&` as its delimiter, url_param would miss the first parameter. By default it splits at `;` too.
+    ...queries.map((query) => byValue(`url_param("${query.name}"),url_dec(1)`, query)),
   ].join(' ');
 }
 

@@ -103,6 +103,7 @@ for (const version of VERSIONS) {
         ['x.test', '/', { headers: { version: 'Two' } }, 'a'],
         ['x.test', '/', { method: 'POST', headers: { version: 'two' } }, 'c'],
         ['x.test', '/?x=1&animal=blue%20whale', {}, 'b'],
+        ['x.test', '/?animal=blue%20whale', {}, 'b'],
         ['x.test', '/?ANIMAL=blue%20whale', {}, 'a'],
         ['x.test', '/v2/one', {}, 'c'],
         ['x.test', '/n/12', {}, 'c'],
