@@ -18,7 +18,13 @@ interface Order {
 
 /** Relays the UDP ports of a plan. */
 export class DatagramRelay {
+  readonly #onFailure: (error: unknown) => void;
   #thread: Worker | undefined;
+
+  /** @param onFailure told when the thread has died; the next `serve` starts another */
+  constructor(onFailure: (error: unknown) => void) {
+    this.#onFailure = onFailure;
+  }
 
   /** Serves exactly these ports from now on. @throws Error when one cannot be listened on; the others are served */
   async serve(address: string, frontends: readonly Frontend[], signal: AbortSignal): Promise<void> {
@@ -26,7 +32,10 @@ export class DatagramRelay {
       ports.flatMap(({ port, isUdp }) => (isUdp === true && stream !== undefined ? [[port, stream] as const] : [])),
     );
     if (streams.length === 0) return this.close();
-    this.#thread ??= new Worker(new URL(import.meta.url), { workerData: THREAD });
+    this.#thread ??= new Worker(new URL(import.meta.url), { workerData: THREAD }).on('error', (error) => {
+      this.#thread = undefined;
+      this.#onFailure(error);
+    });
     const answered = once(this.#thread, 'message', { signal });
     this.#thread.postMessage({ address, streams: new Map(streams) } satisfies Order, []);
     const [failures] = (await answered) as [string[]];

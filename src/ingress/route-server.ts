@@ -173,7 +173,10 @@ export class RouteServer {
 
   async #relayDatagrams({ frontends }: RoutePlan, signal: AbortSignal): Promise<void> {
     if (frontends.some(({ ports }) => ports.some(({ isUdp }) => isUdp)))
-      this.#relay ??= new (await import('./datagram-relay.ts')).DatagramRelay();
+      this.#relay ??= new (await import('./datagram-relay.ts')).DatagramRelay((error) => {
+        this.#options.log.error('the UDP relay has failed', { error });
+        this.#changed.ring();
+      });
     await this.#relay?.serve(this.#options.address, frontends, signal);
   }
 

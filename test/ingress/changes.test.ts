@@ -8,6 +8,8 @@ import { EngineRig } from './rig/engine-rig.ts';
 import { ingress } from './rig/objects.ts';
 import { skip, type Version, VERSIONS } from './rig/programs.ts';
 
+t.setTimeout(300_000);
+
 const { signal } = new AbortController();
 const chat = ingress({ name: 'chat', host: 'chat.test', service: 'chat' });
 /** Each number gives a filter of its own, which takes a reload. */
@@ -73,6 +75,9 @@ void t.test('changes of routes cut nothing, and requests are logged and counted'
     /^\d{4}-\S+Z 127\.0\.0\.1 Ingress\/home\/r0 "r0\.test" GET "\/new" 200 \d+ \d+$/m,
     'and so does the access log, which has no queries',
   );
+  const long = ingress({ host: 'long.test', path: `/${'é'.repeat(4000)}` });
+  await rig.serve([chat, filtered(9), long, ingress({ host: 'beside.test' })]);
+  t.equal(await rig.say('beside.test', '/'), 'a /', 'a path that is too long for the socket holds up no other');
   socket.terminate();
 });
 

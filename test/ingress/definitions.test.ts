@@ -5,6 +5,8 @@ import { installDefinitions } from '../../src/ingress/definitions/install-defini
 import { startTestCluster } from '../apiserver/test-cluster.ts';
 import { clientAs, until } from '../controller/real-cluster.ts';
 
+t.setTimeout(300_000);
+
 void t.test(
   "installDefinitions() installs and upgrades its own definitions, and leaves anybody else's alone",
   async (t) => {

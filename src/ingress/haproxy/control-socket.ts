@@ -6,7 +6,7 @@ import { readFileIfThere } from '../../host/file.ts';
 import { ROUTE_MAP } from './words.ts';
 
 const ANSWER_MS = 10_000;
-/** A command with its lines must fit HAProxy's buffer. One line takes up to 13 KB. */
+/** A command with its lines must fit the master's buffer of 16 KB. */
 const BATCH_BYTES = 12 << 10;
 
 /** HAProxy's master socket, by which its processes are asked and changed while they serve. */
@@ -26,11 +26,12 @@ export class ControlSocket {
     return this.#send(`@1 ${command}`, signal);
   }
 
-  /** The `description` of the running configuration; undefined when HAProxy gives none. */
-  async description(signal: AbortSignal): Promise<string | undefined> {
+  /** The process that serves new connections, with its configuration's `description`; undefined when none answers. */
+  async running(signal: AbortSignal): Promise<{ pid: string; description: string | undefined } | undefined> {
     const info = await this.ask('show info', signal).catch(() => '');
     signal.throwIfAborted();
-    return /^description: (\S+)/im.exec(info)?.[1];
+    const pid = /^Pid: (\d+)/m.exec(info)?.[1];
+    return pid === undefined ? undefined : { pid, description: /^description: (\S+)/im.exec(info)?.[1] };
   }
 
   /** Replaces the map of routes: a request meets the old entries or the new, never a mixture. @throws Error when HAProxy refuses */
@@ -40,8 +41,9 @@ export class ControlSocket {
     if (version === undefined) throw new Error(`HAProxy prepares no map: ${prepared.trim()}`);
     const batches = [''];
     for (const [line] of map.matchAll(/.+\n/g)) {
+      if (line.length > BATCH_BYTES) throw new Error('a path is too long for the socket');
       const last = batches.pop() ?? '';
-      batches.push(...(last.length > BATCH_BYTES ? [last, line] : [last + line]));
+      batches.push(...(last.length + line.length > BATCH_BYTES ? [last, line] : [last + line]));
     }
     const additions = batches
       .filter((lines) => lines !== '')

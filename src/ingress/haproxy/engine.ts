@@ -148,19 +148,34 @@ export class Haproxy implements IngressEngine {
     await rm(join(root, 'next'), { force: true });
     await symlink(version, join(root, 'next'));
     await rename(join(root, 'next'), join(root, 'current'));
-    if ((await this.#control.description(signal)) !== description) await this.#reload(description, signal);
-    else if (files.get(MAIN_FILE)?.includes(ROUTE_MAP) === true)
-      await this.#control.replaceRoutes(files.get(ROUTE_MAP) ?? '', signal);
+    const isSame = (await this.#control.running(signal))?.description === description;
+    if (!isSame || !(await this.#replaceRoutes(files, signal))) await this.#reload(description, signal);
     for (const old of before)
       if (!['current', version, EARLIER_LOG].includes(old)) await rm(join(root, old), { recursive: true, force: true });
+  }
+
+  /** Gives false when it takes a reload after all. */
+  async #replaceRoutes(files: Files, signal: AbortSignal): Promise<boolean> {
+    try {
+      if (files.get(MAIN_FILE)?.includes(ROUTE_MAP) === true)
+        await this.#control.replaceRoutes(files.get(ROUTE_MAP) ?? '', signal);
+      return true;
+    } catch (error) {
+      signal.throwIfAborted();
+      this.#options.log.warn('the map of routes is loaded by a reload instead', { error });
+      return false;
+    }
   }
 
   async #reload(description: string, signal: AbortSignal): Promise<void> {
     const { root, reload, oldBytesMax, log } = this.#options;
     const logSoFar = await this.#rawLog(signal);
+    const old = await this.#control.running(signal);
     await reload(join(root, 'current', MAIN_FILE), signal);
     const untilMs = performance.now() + START_MS;
-    while ((await this.#control.description(signal)) !== description) {
+    for (;;) {
+      const now = await this.#control.running(signal);
+      if (now?.description === description && now.pid !== old?.pid) break;
       if (performance.now() > untilMs)
         throw new Error(`HAProxy has not taken its configuration: "journalctl -u ${UNIT}" says why`);
       await sleep(20, undefined, { signal });

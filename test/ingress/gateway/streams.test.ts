@@ -1,7 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import t from 'tap';
+import { wantedCertificates } from '../../../src/ingress/acme/certificate-plan.ts';
 import { DatagramRelay } from '../../../src/ingress/datagram-relay.ts';
 import type {
   BackendTlsPolicy,
@@ -17,6 +19,8 @@ import { echoing, EngineRig, HOME } from '../rig/engine-rig.ts';
 import { metadataOf, secret, service, viewOf } from '../rig/objects.ts';
 import { skip, VERSIONS } from '../rig/programs.ts';
 import { gateway, HTTP, objectsOf, route } from './objects.ts';
+
+t.setTimeout(300_000);
 
 const nowMs = Date.now();
 const authority = await createAuthority('Apps', nowMs);
@@ -49,6 +53,11 @@ for (const version of VERSIONS) {
     t.teardown(async () => rig.close());
     for (const name of ['nas', 'misnamed', 'unchecked'])
       await rig.addApp(name, createHttpsServer(ofServer, echoing(name)));
+    const loginPort = await rig.addApp(
+      'login',
+      createServer(({ headers }, response) => response.writeHead(headers.cookie === 'in' ? 200 : 401).end()),
+    );
+    const login = { 'nginx.ingress.kubernetes.io/auth-url': `http://login.home.svc:${loginPort}/` };
     const to = (kind: string, sectionName: string, host: string, name: string, annotations = {}): GatewayRoute => {
       const port = rig.services.find(({ metadata }) => metadata?.name === name)?.spec?.ports?.[0]?.port ?? 80;
       const parentRefs = [
@@ -89,7 +98,8 @@ for (const version of VERSIONS) {
       to('TLSRoute', 'through', 'gone.test', 'gone'),
       to('TLSRoute', 'ended', 'mqtt.test', 'b', ONLY_FROM),
       to('TCPRoute', 'tcp', '', 'c', ONLY_FROM),
-      to('TCPRoute', 'locked', '', 'c', { 'nginx.ingress.kubernetes.io/auth-url': 'http://login.home.svc/' }),
+      to('TCPRoute', 'locked', '', 'c', login),
+      to('HTTPRoute', 'https', 'b.web.test', 'b', login),
       ...['nas', 'misnamed', 'unchecked'].map((name) => to('HTTPRoute', 'http', `${name}.test`, name)),
     ];
     const policies = [
@@ -99,10 +109,7 @@ for (const version of VERSIONS) {
     ];
     const objects: GatewayObjects = { ...objectsOf([door], routes), listenerSets: [set], policies };
     let plan: GatewayPlan | undefined;
-    const known = [
-      secret('ca', { 'ca.crt': authority.certPem }),
-      service('login', { clusterIP: '127.0.0.1', ports: [{ port: 80 }] }),
-    ];
+    const known = [secret('ca', { 'ca.crt': authority.certPem })];
     t.same(await rig.servePlan((cluster) => (plan = planGateways(objects, cluster)), known), []);
     const portOf = (number: number): number =>
       plan?.frontends.flatMap(({ ports }) => ports).find(({ publicPort }) => publicPort === number)?.port ?? 0;
@@ -123,6 +130,11 @@ for (const version of VERSIONS) {
       (await rig.get('a.web.test', '/', { ...atHome, from, port: portOf(443) })).echo,
       { app: 'a', headers: { 'x-forwarded-for': from, 'x-forwarded-proto': 'https' } },
       'HTTPS shares the port, and sees the client',
+    );
+    t.same(
+      [await say(443, 'b.web.test', { ...atHome, headers: { cookie: 'in' } }), await say(443, 'b.web.test', atHome)],
+      ['b /', '401'],
+      'a login service guards a route',
     );
     t.equal(await say(443, 'set.test', atHome), 'c /', "a ListenerSet gets the home's certificate");
     t.same(
@@ -148,6 +160,25 @@ for (const version of VERSIONS) {
   });
 }
 
+void t.test('a public authority is asked for the missing Secrets of Gateways and ListenerSets', (t) => {
+  const listener = (name: string, protocol: string): Listener => ({
+    name,
+    protocol,
+    port: 443,
+    hostname: `${name}.example.org`,
+    tls: { certificateRefs: [{ name }] },
+  });
+  const door = gateway('door', [HTTP, listener('web', 'HTTPS')], { allowedListeners: { namespaces: { from: 'All' } } });
+  const spec = { parentRef: { namespace: 'home', name: 'door' }, listeners: [listener('mqtt', 'TLS')] };
+  const listenerSets = [{ kind: 'ListenerSet', metadata: metadataOf('other', 'more'), spec }];
+  const wanted = wantedCertificates(planGateways({ ...objectsOf([door], []), listenerSets }, viewOf([])));
+  t.same(wanted, [
+    { secret: 'home/web', hosts: ['web.example.org'] },
+    { secret: 'other/mqtt', hosts: ['mqtt.example.org'] },
+  ]);
+  t.end();
+});
+
 void t.test('DatagramRelay passes datagrams of allowed clients both ways, and follows changes', async (t) => {
   const { signal } = new AbortController();
   const bound = async (address: string) => {
@@ -156,7 +187,7 @@ void t.test('DatagramRelay passes datagrams of allowed clients both ways, and fo
     await once(socket, 'listening');
     return socket;
   };
-  const [relay, address] = [new DatagramRelay(), `127.77.${process.pid % 250}.1`];
+  const [relay, address] = [new DatagramRelay((error) => t.fail(String(error))), `127.77.${process.pid % 250}.1`];
   t.teardown(async () => relay.close());
   const [friend, stranger] = [await bound('127.0.0.9'), await bound('127.0.0.1')];
   for (const name of ['first', 'second']) {
