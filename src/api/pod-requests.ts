@@ -85,9 +85,12 @@ function containerRequests(pod: Pod, container: Container, isNonZero: boolean): 
   return requests;
 }
 
-/** The CPU and memory that a pod's containers request together, as quantities. */
-export function containersNeed({ resources: _whole, overhead: _overhead, ...spec }: PodSpec): Record<string, string> {
-  const sums = podRequests({ apiVersion: 'v1', kind: 'Pod', spec });
+/** The CPU and memory that a pod's containers request together, or are limited to, as quantities. */
+export function containersNeed(
+  { resources: _whole, overhead: _overhead, ...spec }: PodSpec,
+  side: 'requests' | 'limits' = 'requests',
+): Record<string, string> {
+  const sums = (side === 'limits' ? podLimits : podRequests)({ apiVersion: 'v1', kind: 'Pod', spec });
   const [cpu, memory] = [sums.get('cpu'), sums.get('memory')];
   return {
     ...(cpu === undefined ? {} : { cpu: formatMilli(cpu) }),

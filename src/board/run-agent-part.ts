@@ -15,7 +15,6 @@ import { runHealth } from '../health/run-health.ts';
 import { readStoreState } from '../health/store-state.ts';
 import { systemClock } from '../process/clock.ts';
 import { GrpcChannel } from '../wire/grpc/grpc-channel.ts';
-import { runTogether } from '../process/run-together.ts';
 import { defaultParts } from '../kubelet/default-parts.ts';
 import type { KubeletParts } from '../kubelet/kubelet-parts.ts';
 import { parseThresholds } from '../kubelet/eviction/thresholds.ts';
@@ -35,6 +34,7 @@ import { nodeClient, openApiServers } from './node-client.ts';
 import { openAutonomy } from './open-autonomy.ts';
 import { protectServices } from './protect-services.ts';
 import { addressWatch } from './watch-address.ts';
+import { runFirstToEnd } from '../process/run-first-to-end.ts';
 
 const KUBELET_PORT = 10_250;
 const MAINTENANCE = { host: '0.0.0.0', port: MAINTENANCE_PORT };
@@ -42,6 +42,7 @@ const RUNTIME = 'unix:///run/containerd/containerd.sock';
 const RUNTIME_CONNECT_MS = 5_000;
 /** The unit's RuntimeDirectory: in memory. */
 const RUN_DIR = '/run/bramble';
+const SOFT_GRACE_SECONDS_MAX = 120;
 const MIB = 2 ** 20;
 /** What Bramble's own processes and containerd need (bench/memory-board.ts), so that pods are not promised it. */
 const RESERVED_MEMORY_BYTES = { control: 352 * MIB, worker: 160 * MIB } as const;
@@ -97,14 +98,15 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
   const control =
     config.role === 'control' ? (await import('./control-duties.ts')).controlDuties(board, RUN_DIR) : undefined;
   try {
-    await runTogether(
+    // Pods that end at a shutdown still need names and Services.
+    await runFirstToEnd(
+      { run: async (stop) => kubelet({ board, client: saving, parts, metrics }, stop) },
       [
         servers,
         informers,
         autonomy,
         peers,
         policies,
-        { run: async (stop) => kubelet({ board, client: saving, parts, metrics }, stop) },
         { run: async (stop) => runHealth({ ...health, log: log.part('health') }, stop) },
         {
           run: async (stop) =>
@@ -195,6 +197,12 @@ async function kubelet({ board, client, parts, metrics }: KubeletNeeds, signal: 
       pullAhead: config.pullAhead,
       allowedUnsafeSysctls: config.allowedUnsafeSysctls,
       ...(config.evictionHard === undefined ? {} : { evictionHard: parseThresholds(config.evictionHard) }),
+      evictionSoft: {
+        thresholds: parseThresholds(config.evictionSoft ?? ''),
+        graceMs: () => config.evictionSoftSeconds * 1000,
+        podGraceSecondsMax: SOFT_GRACE_SECONDS_MAX,
+      },
+      hasCloudController: config.cloudProvider === 'external',
       clusterDns: [dnsServiceAddress(config.serviceCidr)],
       clusterDomain: config.clusterDomain,
       rootDir: files.kubelet,

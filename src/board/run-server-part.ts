@@ -261,7 +261,8 @@ async function controllers(
     const whoHas = async (address: string, stop: AbortSignal): Promise<string | undefined> =>
       links.whoHas(address, board.interfaceName, stop);
     const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr, networks: board.networks };
-    const own = { ...names, ...cluster, client, metrics, clock: systemClock, log };
+    const chosen = board.config.cloudProvider === 'external' ? ['*', '-service-lb-controller'] : ['*'];
+    const own = { ...names, ...cluster, controllers: chosen, client, metrics, clock: systemClock, log };
     const told = { client, metrics, securePort: CONTROLLERS_PORT, engine: ingressEngine(board) };
     const parts = [
       { run: async (stop: AbortSignal) => runControllers(own, stop) },

@@ -47,6 +47,7 @@ import { POD_UID } from './runtime/cri-labels.ts';
 import { RuntimeHealth } from './node/runtime-health.ts';
 import { sysctlRefusal } from './sysctl-admission.ts';
 import type { DownwardItem } from './volumes/volume-plugin.ts';
+import { withPodLimits } from './container/container-resources.ts';
 
 /** A container that ended is held back for 10 s, doubling to 5 min; ten minutes of quiet forget it. */
 const CRASH_BACKOFF_INITIAL_MS = 10_000;
@@ -71,6 +72,8 @@ export interface AssembledKubelet {
   readonly reporter: NodeReporter;
   /** To be run together with the kubelet. */
   readonly others: readonly Runnable[];
+  /** Makes the Node not ready, so that traffic and new pods go elsewhere. */
+  readonly announceShutdown: () => void;
 }
 
 /** Puts the core together: who needs whom. Nothing runs yet. */
@@ -85,7 +88,13 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
   const health: RuntimeHealth = new RuntimeHealth({ runtime, clock, log, onChange: () => reporter.poke() });
   const emit = ({ type, reason, message }: NodeEvent): void =>
     recorder.record(aboutNode(nodeName), type, reason, message);
+  let isShuttingDown = false;
+  const announceShutdown = (): void => {
+    isShuttingDown = true;
+    reporter.poke();
+  };
   const problems = (): readonly string[] => {
+    if (isShuttingDown) return ['node is shutting down'];
     const own = kubelet.problem();
     return own === undefined ? health.problems() : [...health.problems(), own];
   };
@@ -158,7 +167,7 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
   // A file system that nobody watches is not the board's alone: others fill it, and images would go for nothing.
   const tidying = options.evictionHard['imagefs.available'] === undefined ? [] : [imageGarbage];
   const others = [...ownServices, health, devices, reporter, lease, solePods, ...tidying, eviction, volumes, probes];
-  return { kubelet, deps, reporter, others };
+  return { kubelet, deps, reporter, others, announceShutdown };
 }
 
 function makeLease({ parts, options }: KubeletContext, reporter: NodeReporter, solePods: SolePods): NodeLease {
@@ -318,12 +327,13 @@ function makeProbes(parts: KubeletParts, host: Omit<ProbeHost, 'clock' | 'execSy
   });
 }
 
-function makeCgroups({ log }: KubeletParts, options: CompleteKubeletOptions, board: Board): PodCgroups {
+function makeCgroups({ log, slices }: KubeletParts, options: CompleteKubeletOptions, board: Board): PodCgroups {
   // Eviction keeps pods its threshold away from this limit: taken off here too, it would be kept twice.
   const { cpuMilli, memoryBytes } = allocatable(board, options.reserved, {});
   return new PodCgroups({
     version: board.cgroupVersion,
     driver: options.cgroupDriver,
+    slices,
     root: options.cgroupRoot,
     mount: CGROUP_MOUNT,
     allocatableBytes: memoryBytes,
@@ -340,5 +350,10 @@ function downwardValue(pod: Pod, item: DownwardItem, board: BoardResources, node
   }
   const container = allContainers(pod).find(({ name }) => name === resourceFieldRef?.containerName);
   if (resourceFieldRef === undefined || container === undefined) return '';
-  return resourceValue(container, resourceFieldRef.resource, resourceFieldRef.divisor ?? '0', board);
+  return resourceValue(
+    withPodLimits(pod, container),
+    resourceFieldRef.resource,
+    resourceFieldRef.divisor ?? '0',
+    board,
+  );
 }

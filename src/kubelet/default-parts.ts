@@ -9,6 +9,8 @@ import { runHttpHandler } from './probes/http-handler.ts';
 import { createProbeRunner } from './probes/probe-runner.ts';
 import { runKubeletServer } from './server/run-kubelet-server.ts';
 import { createPodVolumes } from './volumes/pod-volumes.ts';
+import { isShuttingDown } from '../host/shutdown.ts';
+import { systemdSlices } from '../host/systemd-slices.ts';
 
 /** The real parts, over a channel to the container runtime; its owner closes it. */
 export function defaultParts(channel: GrpcChannel, log: Log): KubeletParts {
@@ -21,6 +23,8 @@ export function defaultParts(channel: GrpcChannel, log: Log): KubeletParts {
     createProbes: createProbeRunner,
     httpHook: runHttpHandler,
     restartTimer: systemdRestartTimer,
+    slices: systemdSlices,
+    isShuttingDown,
     runServer: runKubeletServer,
   };
 }

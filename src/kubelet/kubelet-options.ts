@@ -1,7 +1,7 @@
 import type { Taint } from '../api/objects.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { DEFAULT_THRESHOLDS } from './eviction/thresholds.ts';
-import type { Thresholds } from './eviction/thresholds.ts';
+import type { SoftEviction, Thresholds } from './eviction/thresholds.ts';
 import type { Reserved } from './node/node-object.ts';
 import type { CgroupDriver } from './sandbox/pod-cgroup-name.ts';
 import type { ConsoleAudit } from './server/board-console.ts';
@@ -29,7 +29,7 @@ export interface KubeletOptions {
   readonly staticPodDir?: string;
   /** The board's resolv.conf. Where it names only a stub on loopback, that of systemd-resolved counts. */
   readonly resolvConf?: string;
-  /** Must be the runtime's. cgroupfs: as containerd's default configuration has it. */
+  /** For a runtime that does not tell its own. cgroupfs: as containerd's default configuration has it. */
   readonly cgroupDriver?: CgroupDriver;
   /** Above `kubepods`. */
   readonly cgroupRoot?: string;
@@ -54,6 +54,11 @@ export interface KubeletOptions {
    * `imagefs.available`, unused images stay, too.
    */
   readonly evictionHard?: Thresholds;
+  readonly evictionSoft?: SoftEviction;
+  /** A cloud controller manager initialises the Node and writes its addresses (upstream's `--cloud-provider=external`). */
+  readonly hasCloudController?: boolean;
+  /** The Node's `spec.providerID` at registration. */
+  readonly providerId?: string;
 }
 
 /** Where the kubelet's HTTPS server listens, with what, and whom it asks about its callers. */
@@ -94,6 +99,9 @@ const DEFAULTS = {
   containerLogSizeMax: 10 << 20,
   containerLogFilesMax: 5,
   evictionHard: DEFAULT_THRESHOLDS,
+  evictionSoft: { thresholds: {}, graceMs: () => 0, podGraceSecondsMax: 0 },
+  hasCloudController: false,
+  providerId: '',
   allowedUnsafeSysctls: [],
 } as const;
 

@@ -10,6 +10,7 @@ import type { KubeletServerOptions } from './kubelet-options.ts';
 import type { HttpHook, ProbeHost, ProbeRunner } from './probes/prober.ts';
 import type { KubeletView } from './server/kubelet-server.ts';
 import type { PodVolumes, VolumeHost } from './volumes/volume-plugin.ts';
+import type { Slices } from '../host/systemd-slices.ts';
 
 /** What stands beside the kubelet's core, each behind an interface: a test puts its own in. */
 export interface KubeletParts {
@@ -25,6 +26,10 @@ export interface KubeletParts {
   /** Settles when the network holds the pod of these addresses to its policies: no container of it starts before. */
   readonly guardPod?: (pod: Pod, addresses: readonly string[], signal: AbortSignal) => Promise<void>;
   readonly restartTimer: RestartTimer;
+  /** Absent: pods get no cgroups of their own under the systemd driver. */
+  readonly slices?: Slices;
+  /** Asked when the kubelet is told to stop: if so, it stops the pods first. */
+  readonly isShuttingDown?: () => Promise<boolean>;
   /** Other boards, which keep sole pods running while the API is away. */
   readonly witnesses?: Witnesses;
   /** Given the core before it runs. */

@@ -2,7 +2,6 @@ import type { Container, Pod } from '../api/objects.ts';
 import type { LinuxResources } from '../host/cri/cri-config.ts';
 import { containerResources } from './container/container-resources.ts';
 import type { LimitFacts } from './container/container-resources.ts';
-import { isSidecar } from './pod-identity.ts';
 import { latestContainer } from './runtime/runtime-pod.ts';
 import type { RuntimePod } from './runtime/runtime-pod.ts';
 
@@ -17,8 +16,7 @@ export interface Resize {
 
 /** Limits that the spec asks for and the runtime does not enforce yet. A runtime that does not say what it enforces is left alone. */
 export function planResizes(pod: Pod, runtimePod: RuntimePod, limits: LimitFacts): readonly Resize[] {
-  const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar);
-  return [...(pod.spec?.containers ?? []), ...sidecars].flatMap((container): Resize[] => {
+  return [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].flatMap((container): Resize[] => {
     const status = latestContainer(runtimePod, container.name);
     if (status?.state !== 'running' || status.resources === undefined) return [];
     const resources = containerResources(pod, container, limits);

@@ -3,6 +3,7 @@ import type { Container, ContainerStatus, Pod, PodStatus, ResourceRequirements }
 import { canonicalQuantity, parseUnits } from '../api/quantity.ts';
 import type { ContainerStats } from '../host/cri/cri.ts';
 import { policyOf } from './resize-actions.ts';
+import { withPodLimits } from './container/container-resources.ts';
 
 /** Why a resize has to wait, or will never be: the reason and message of condition PodResizePending (KEP-1287). */
 export interface ResizeRefusal {
@@ -33,7 +34,8 @@ export async function allocate(
   const isResized = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].some(
     ({ name, resources }) => given.has(name) && !isSame(given.get(name), resources),
   );
-  if (!isResized) return { pod };
+  const isPodResized = before.resources !== undefined && !isSame(before.resources, pod.spec?.resources);
+  if (!isResized && !isPodResized) return { pod };
   const pending = await refuse(pod);
   if (pending === undefined) return { pod };
   const keep = (container: Container): Container =>
@@ -43,6 +45,7 @@ export async function allocate(
   const initContainers = spec.initContainers?.map(keep);
   const kept = {
     ...spec,
+    ...(before.resources === undefined ? {} : { resources: before.resources }),
     containers: spec.containers.map(keep),
     ...(initContainers === undefined ? {} : { initContainers }),
   };
@@ -57,13 +60,17 @@ export async function allocate(
  */
 export function shrinkRefusal(pod: Pod, stats: readonly ContainerStats[]): ResizeRefusal | undefined {
   for (const container of pod.spec?.containers ?? []) {
-    const limit = parseUnits(container.resources?.limits?.['memory'] ?? 0);
+    const limit = parseUnits(withPodLimits(pod, container).resources?.limits?.['memory'] ?? 0);
     const used = stats.find(({ name }) => name === container.name)?.memoryWorkingSetBytes ?? 0;
     if (limit === 0 || used < limit || policyOf(container, 'memory') === 'RestartContainer') continue;
     const what = `attempting to set container "${container.name}" memory limit (${limit}) below current usage (${used})`;
     return { reason: 'Deferred', message: `cannot decrease memory limits: ${what}` };
   }
-  return undefined;
+  const limit = parseUnits(pod.spec?.resources?.limits?.['memory'] ?? 0);
+  const used = stats.reduce((sum, { memoryWorkingSetBytes = 0 }) => sum + memoryWorkingSetBytes, 0);
+  if (limit === 0 || used < limit) return undefined;
+  const what = `attempting to set pod memory limit (${limit}) below current usage (${used})`;
+  return { reason: 'Deferred', message: `cannot decrease memory limits: ${what}` };
 }
 
 function hasBegun({ containerID = '', resources }: ContainerStatus): boolean {

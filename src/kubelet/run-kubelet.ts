@@ -5,7 +5,7 @@ import { createEventRecorder } from '../client/event-recorder.ts';
 import { readBoard } from '../host/board.ts';
 import type { RuntimeVersion } from '../host/cri/cri.ts';
 import { pause } from '../process/pause.ts';
-import { runTogether } from '../process/run-together.ts';
+import { runFirstToEnd } from '../process/run-first-to-end.ts';
 import type { Runnable } from '../process/run-together.ts';
 import { assembleKubelet } from './assemble-kubelet.ts';
 import type { AssembledKubelet } from './assemble-kubelet.ts';
@@ -17,12 +17,13 @@ import type { CompleteKubeletOptions, KubeletOptions } from './kubelet-options.t
 import type { KubeletParts } from './kubelet-parts.ts';
 import { runPodCidr } from './node/pod-cidr.ts';
 import { RuntimeMetrics } from './runtime-metrics.ts';
+import { stopForShutdown } from './stop-for-shutdown.ts';
 
 const RUNTIME_RETRY_MS = 1000;
 
 /**
  * Runs the kubelet of this board until aborted: waits for the runtime, registers the Node, runs the pods bound to it,
- * serves port 10250. Pods go on when it ends, and are taken up again when it starts.
+ * serves port 10250. Pods go on when it ends, unless the board shuts down, and are taken up again when it starts.
  */
 export async function runKubeletWith(own: KubeletParts, given: KubeletOptions, signal: AbortSignal): Promise<void> {
   const metrics = new RuntimeMetrics();
@@ -41,7 +42,14 @@ export async function runKubeletWith(own: KubeletParts, given: KubeletOptions, s
   parts.onView?.(assembled.kubelet);
   await assembled.deps.cgroups.ensureRoot();
   log.info('the kubelet starts', { node: nodeName, runtime: `${version.name} ${version.version}` });
-  await runTogether([recorder, assembled.kubelet, ...assembled.others, ...loops(parts, options, assembled)], signal);
+  const core = async (stop: AbortSignal): Promise<void> => {
+    await assembled.kubelet.run(stop);
+    if (!signal.aborted || (await parts.isShuttingDown?.()) !== true) return;
+    assembled.announceShutdown();
+    await stopForShutdown(assembled.deps, assembled.kubelet.pods());
+  };
+  // The Lease is renewed while pods end: no StatefulSet's pod may start elsewhere before.
+  await runFirstToEnd({ run: core }, [recorder, ...assembled.others, ...loops(parts, options, assembled)], signal);
 }
 
 /** What the runtime is, once it answers; undefined when aborted before. */

@@ -158,6 +158,25 @@ export const SETTINGS = {
     about:
       "Pods are evicted when less than this is left. Default: upstream's, 100Mi of memory, 10 % of the disk, 15 % of the images' disk and 5 % of inodes.",
   },
+  evictionSoft: {
+    scope: 'board',
+    type: is.THRESHOLDS,
+    about:
+      'Pods are evicted in order, with up to two minutes of their own grace period, when less than this has been left for `evictionSoftSeconds`. Default: none.',
+  },
+  evictionSoftSeconds: {
+    scope: 'board',
+    type: is.whole(0, 86_400),
+    default: 90,
+    about: 'Seconds that a board may stay below `evictionSoft`.',
+  },
+  cloudProvider: {
+    scope: 'board',
+    type: is.oneOf('none', 'external'),
+    default: 'none',
+    about:
+      '`external` leaves new Nodes, their addresses and Services of type LoadBalancer to a cloud controller manager that you run. Set it for all boards.',
+  },
   allowedUnsafeSysctls: {
     scope: 'board',
     type: is.listOf(is.text('a sysctl such as net.ipv4.ip_forward', (name) => /^[a-z][-\w./]*\*?$/.test(name))),

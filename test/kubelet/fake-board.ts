@@ -13,6 +13,7 @@ import { FakeImages, FakeRuntime } from '../fake/cri.ts';
 import { manualProcesses } from '../fake/cri-process.ts';
 import type { ManualProcess } from '../fake/cri-process.ts';
 import { testParts } from './test-parts.ts';
+import type { KubeletOptions } from '../../src/kubelet/kubelet-options.ts';
 
 export interface Board {
   readonly client: FakeApiClient;
@@ -21,7 +22,9 @@ export interface Board {
   readonly clock: ReturnType<typeof createFakeClock>;
   readonly launched: ManualProcess[];
   readonly manifests: string;
-  start(): void;
+  /** Whether a stop of the kubelet is part of a shutdown of the board. */
+  isShuttingDown: boolean;
+  start(more?: Partial<KubeletOptions>): void;
   /** Moves the board's clock, second by second, for two minutes at most. */
   passUntil(what: string, check: () => Promise<boolean> | boolean): Promise<void>;
   pass(seconds: number): Promise<void>;
@@ -70,10 +73,11 @@ export async function startBoard(t: Test, evictionHard: Thresholds = {}): Promis
     clock,
     launched,
     manifests,
-    start() {
+    isShuttingDown: false,
+    start(more = {}) {
       stop = new AbortController();
       running = runKubeletWith(
-        testParts(runtime, images, clock),
+        { ...testParts(runtime, images, clock), isShuttingDown: async () => board.isShuttingDown },
         {
           nodeName: 'w1',
           client,
@@ -87,6 +91,7 @@ export async function startBoard(t: Test, evictionHard: Thresholds = {}): Promis
           staticPodDir: manifests,
           cgroupDriver: 'systemd', // makes no cgroups
           evictionHard,
+          ...more,
         },
         stop.signal,
       );

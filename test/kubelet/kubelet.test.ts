@@ -2,6 +2,7 @@ import { mkdir, readdir, readlink, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
+import { conditionOf } from '../../src/api/condition.ts';
 import type { PodStatus } from '../../src/api/objects.ts';
 import { StatusError } from '../../src/api/status.ts';
 import { nodes, pods } from '../../src/client/resources.ts';
@@ -412,4 +413,55 @@ void t.test('images are tidied up only where their file system is watched', asyn
   };
   t.equal(await looks({ 'nodefs.available': '0%' }), 0);
   t.ok((await looks({ 'imagefs.available': '0%' })) > 0);
+});
+
+void t.test('at a shutdown containers stop in order, and their pods stay for the next boot', async (t) => {
+  const board = await startBoard(t);
+  const container = (name: string) => ({ name, image: 'img:1' });
+  await board.create('vital', { priority: 2_000_000_000, containers: [container('vital')] });
+  await board.create('web', { initContainers: [{ ...container('side'), restartPolicy: 'Always' }] });
+  await board.passUntil('all run', () => board.launched.length === 3);
+  await board.untilRunning('web');
+  const ended: string[] = [];
+  for (const one of board.launched) void one.ended.then(() => ended.push(one.name));
+  await board.stop();
+  t.same(ended, [], 'a restart of the agent alone stops nothing');
+
+  board.start();
+  const main = board.launched.find(({ name }) => name === 'main');
+  if (main !== undefined) main.isStubborn = true;
+  await board.create('marker', { containers: [container('marker')] });
+  await board.untilRunning('marker');
+  board.isShuttingDown = true;
+  const stopping = board.stop();
+  const ready = async () => conditionOf(await board.client.get(nodes, '', 'w1'), 'Ready');
+  await board.until('the Node says so', async () => (await ready())?.message === 'node is shutting down');
+  t.same(ended, []);
+  await board.passUntil('all have ended', () => ended.length === 3);
+  await stopping;
+  t.same([ended[0] === 'vital', ended.at(-1)], [false, 'vital']);
+
+  board.isShuttingDown = false;
+  board.start();
+  await board.passUntil('all run again', () => board.launched.length === 8);
+  t.equal((await board.get('web'))?.status?.reason, undefined);
+});
+
+void t.test('with a cloud controller, a new Node waits for it and keeps the addresses that it writes', async (t) => {
+  const board = await startBoard(t);
+  const key = { namespace: '', name: 'w1' };
+  const node = async () => board.client.get(nodes, '', 'w1').catch(() => undefined);
+  await board.until('registered', async () => (await node()) !== undefined);
+  await board.stop();
+  await board.client.delete(nodes, key);
+  board.start({ hasCloudController: true, providerId: 'shelf://w1', statusReportMs: 0 });
+  await board.until('registered anew', async () => (await node()) !== undefined);
+  const taint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
+  t.same((await node())?.spec, { providerID: 'shelf://w1', taints: [taint] });
+  t.equal((await node())?.metadata?.annotations?.['alpha.kubernetes.io/provided-node-ip'], '192.0.2.7');
+  const addresses = [{ type: 'ExternalIP', address: '198.51.100.7' }];
+  await board.client.patch(nodes, key, { type: 'merge', body: { status: { addresses } } }, { subresource: 'status' });
+  const written = (await node())?.metadata?.resourceVersion;
+  await board.passUntil('the next report', async () => (await node())?.metadata?.resourceVersion !== written);
+  t.same((await node())?.status?.addresses, addresses);
 });

@@ -2,7 +2,6 @@ import type { Pod, PodSpec, PodTemplateSpec } from '../objects.ts';
 import { canonicalMap } from './canonical-map.ts';
 import { defaultContainer, defaultHostPorts, defaultRequests } from './default-container.ts';
 import { defaultVolume } from './default-volume.ts';
-import { containersNeed } from '../pod-requests.ts';
 
 /** Fills in a Pod: its spec, and what a pod has but a template leaves open (SetDefaults_Pod). */
 export function defaultPod(pod: Pod): void {
@@ -18,9 +17,6 @@ export function defaultPod(pod: Pod): void {
     defaultRequests(container);
     if (spec.hostNetwork === true) defaultHostPorts(container);
   }
-  // The pod as a whole requests what its containers do, else its limit.
-  if (spec.resources?.limits !== undefined)
-    spec.resources.requests = { ...spec.resources.limits, ...containersNeed(spec), ...spec.resources.requests };
 }
 
 /** Fills in the template of a workload. */

@@ -12,6 +12,8 @@ import type { Strategy, SubresourceStrategy } from '../registry/strategy.ts';
 import { BIND, bindingSubresource, bindRules } from './pod-binding.ts';
 import { evictionSubresource } from './pod-eviction.ts';
 import { qosClass } from '../../api/qos-class.ts';
+import { defaultPodResources } from '../../api/defaults/default-pod-resources.ts';
+import { sameJson } from '../../api/validation/object-meta.ts';
 
 /** What is special about Pods (pkg/registry/core/pod/strategy.go). */
 export const podStrategy: Strategy = {
@@ -19,6 +21,7 @@ export const podStrategy: Strategy = {
 
   prepareForCreate(object) {
     const pod = object as Pod;
+    defaultPodResources(pod);
     pod.status = { phase: 'Pending', qosClass: qosClass(pod) };
     if ((pod.spec?.schedulingGates ?? []).length === 0) return;
     pod.status.conditions = [
@@ -30,6 +33,11 @@ export const podStrategy: Strategy = {
         lastTransitionTime: pod.metadata?.creationTimestamp ?? '',
       },
     ];
+  },
+  prepareForUpdate(object, old) {
+    // A client that does not know the field has dropped it.
+    const [{ spec }, resources] = [object as Pod, (old as Pod).spec?.resources];
+    if (spec !== undefined && resources !== undefined) spec.resources ??= copyJson(resources);
   },
   validate: (object) => validatePod(object as Pod),
   validateNew: (object) => validatePodCreate(object as Pod),
@@ -97,7 +105,7 @@ function keepAllButSpec(object: UnknownObject, old: UnknownObject): void {
   object['status'] = copyJson(old['status']);
 }
 
-/** In-place resize: resources of containers by name, nothing else (KEP-1287). */
+/** In-place resize: resources of the pod and of its containers by name, nothing else (KEP-1287). */
 function resizeRules(): SubresourceStrategy {
   return {
     type: 'update',
@@ -112,7 +120,10 @@ function resizeRules(): SubresourceStrategy {
         if (resources !== undefined) container.resources = resources;
         if (resizePolicy !== undefined) container.resizePolicy = resizePolicy;
       }
+      if (pod.spec?.resources !== undefined) spec.resources = pod.spec.resources;
+      const isResized = !sameJson(spec.resources, (old as Pod).spec?.resources);
       pod.spec = spec;
+      if (isResized) defaultPodResources(pod);
       keepAllButSpec(object, old);
     },
     validateUpdate(object, old) {

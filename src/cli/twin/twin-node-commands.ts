@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { createInformerSet } from '../../client/informer-set.ts';
 import { endpointSlices, nodes, services } from '../../client/resources.ts';
 import { systemClock } from '../../process/clock.ts';
@@ -25,6 +25,11 @@ interface KubeletFlags {
   readonly rootDir: string;
   readonly cgroupRoot?: string;
   readonly evictionHard?: string;
+  readonly evictionSoft: string;
+  readonly evictionSoftGracePeriod: string;
+  readonly evictionMaxPodGracePeriod: string;
+  readonly cloudProvider?: string;
+  readonly providerId: string;
   readonly allowedUnsafeSysctls: string;
   readonly podManifestPath: string;
   readonly tlsCertFile: string;
@@ -46,6 +51,13 @@ function registerKubelet(program: Command): void {
     .option('--root-dir <folder>', 'where pods keep their volumes', '/var/lib/kubelet')
     .option('--cgroup-root <path>', 'control group below which those of pods are made')
     .option('--eviction-hard <thresholds>', 'what must be left: memory.available<100Mi,... (default: as upstream)')
+    .option('--eviction-soft <thresholds>', 'what must not be missing for long: memory.available<300Mi,...', '')
+    .option('--eviction-soft-grace-period <times>', 'for how long: memory.available=1m30s,...', '')
+    .option('--eviction-max-pod-grace-period <seconds>', 'most that a softly evicted pod gets to end', '0')
+    .addOption(
+      new Option('--cloud-provider <name>', 'leave the Node to a cloud controller manager').choices(['external']),
+    )
+    .option('--provider-id <id>', "the Node's spec.providerID", '')
     .option('--allowed-unsafe-sysctls <names>', 'settings of the kernel that pods may make: net.core.somaxconn,...', '')
     .option('--pod-manifest-path <folder>', 'static pods', '/etc/kubernetes/manifests')
     .requiredOption('--tls-cert-file <file>', 'serving certificate')
@@ -57,6 +69,7 @@ function registerKubelet(program: Command): void {
         const { defaultParts } = await import('../../kubelet/default-parts.ts');
         const { runKubeletWith } = await import('../../kubelet/run-kubelet.ts');
         const { parseThresholds } = await import('../../kubelet/eviction/thresholds.ts');
+        const evictionSoft = (await import('./kubelet-flags.ts')).readSoftEviction(flags);
         const channel = new GrpcChannel({ url: flags.containerRuntimeEndpoint, connectTimeoutMs: 5_000 });
         const nodeIp = flags.nodeIp ?? (await findOwnAddress())?.address;
         if (nodeIp === undefined) throw new Error('this machine has no address: give --node-ip');
@@ -77,6 +90,9 @@ function registerKubelet(program: Command): void {
                 staticPodDir: flags.podManifestPath,
                 allowedUnsafeSysctls: flags.allowedUnsafeSysctls.split(',').filter((name) => name !== ''),
                 ...(flags.evictionHard === undefined ? {} : { evictionHard: parseThresholds(flags.evictionHard) }),
+                evictionSoft,
+                hasCloudController: flags.cloudProvider === 'external',
+                providerId: flags.providerId,
                 server: {
                   address: '0.0.0.0',
                   port: 10_250,

@@ -57,11 +57,14 @@ interface WireHandler {
 }
 const features = message<{ userNamespaces: boolean }>('RuntimeHandlerFeatures', { userNamespaces: field(2, 'bool') });
 const handler = message<WireHandler>('RuntimeHandler', { name: field(1, 'string'), features: field(2, features) });
+export const statusRequest = message<{ verbose: boolean }>('StatusRequest', { verbose: field(1, 'bool') });
 export const statusResponse = message<{
+  info: Record<string, string>;
   status: { conditions: WireCondition[] } | undefined;
   runtimeHandlers: WireHandler[];
 }>('StatusResponse', {
   status: field(1, runtimeStatus),
+  info: map(2, 'string', 'string'),
   runtimeHandlers: repeated(3, handler),
 });
 

@@ -27,6 +27,16 @@ const SANDBOX_TIMEOUT_MS = 2 * RUNTIME_TIMEOUT_MS;
 /** What the runtime may take beyond the container's own grace. */
 const STOP_MARGIN_MS = RUNTIME_TIMEOUT_MS;
 
+/** containerd 1.7 leaves a shim behind for good when a start is cancelled half way: a start may take this long to finish. */
+const START_PATIENCE_MS = 30_000;
+
+interface ContainerdConfig {
+  readonly containerd?: {
+    readonly defaultRuntimeName?: string;
+    readonly runtimes?: Readonly<Record<string, { readonly options?: { readonly SystemdCgroup?: boolean } | null }>>;
+  };
+}
+
 /** CgroupDriver of the CRI; SYSTEMD is 0. */
 const CGROUPFS = 1;
 
@@ -56,9 +66,15 @@ export class CriRuntime implements Runtime {
   }
 
   async cgroupDriver(signal: AbortSignal): Promise<'cgroupfs' | 'systemd' | undefined> {
-    const { linux } = await this.#call('RuntimeConfig', wire.empty, wire.runtimeConfigResponse, {}, signal);
-    if (linux === undefined) return undefined;
-    return linux.cgroupDriver === CGROUPFS ? 'cgroupfs' : 'systemd';
+    const told = await this.#call('RuntimeConfig', wire.empty, wire.runtimeConfigResponse, {}, signal).catch(
+      () => undefined,
+    );
+    if (told?.linux !== undefined) return told.linux.cgroupDriver === CGROUPFS ? 'cgroupfs' : 'systemd';
+    // containerd before 2.0 lacks that call, and shows its configuration.
+    const { info } = await this.#call('Status', wire.statusRequest, wire.statusResponse, { verbose: true }, signal);
+    const { containerd } = JSON.parse(info['config'] ?? '{}') as ContainerdConfig;
+    const isSystemd = containerd?.runtimes?.[containerd.defaultRuntimeName ?? '']?.options?.SystemdCgroup;
+    return isSystemd === true ? 'systemd' : undefined;
   }
 
   async updatePodCidr(podCidr: string, signal: AbortSignal): Promise<void> {
@@ -68,7 +84,9 @@ export class CriRuntime implements Runtime {
 
   async runSandbox(config: SandboxConfig, runtimeHandler: string, signal: AbortSignal): Promise<string> {
     const method = { name: 'RuntimeService/RunPodSandbox', request: wire.runSandboxRequest, response: wire.idMessage };
-    const answer = await callCri(this.#channel, method, { config, runtimeHandler }, signal, SANDBOX_TIMEOUT_MS);
+    const answer = await finishing(signal, async (late) =>
+      callCri(this.#channel, method, { config, runtimeHandler }, late, SANDBOX_TIMEOUT_MS),
+    );
     return answer.id;
   }
 
@@ -110,7 +128,7 @@ export class CriRuntime implements Runtime {
   }
 
   async startContainer(id: string, signal: AbortSignal): Promise<void> {
-    await this.#call('StartContainer', wire.idMessage, wire.empty, { id }, signal);
+    await finishing(signal, async (late) => this.#call('StartContainer', wire.idMessage, wire.empty, { id }, late));
   }
 
   async stopContainer(id: string, graceSeconds: number, signal: AbortSignal): Promise<void> {
@@ -228,3 +246,19 @@ const NO_STATS: stats.WireContainerStats = {
   memory: undefined,
   writableLayer: undefined,
 };
+
+/** Runs a start that an abort cancels only after START_PATIENCE_MS. Its caller learns of the abort when the start has ended. */
+async function finishing<T>(signal: AbortSignal, start: (late: AbortSignal) => Promise<T>): Promise<T> {
+  signal.throwIfAborted();
+  const late = new AbortController();
+  let timer: NodeJS.Timeout | undefined;
+  const onAbort = (): void => {
+    timer = setTimeout(() => late.abort(signal.reason), START_PATIENCE_MS);
+  };
+  signal.addEventListener('abort', onAbort);
+  return start(late.signal).finally(() => {
+    signal.removeEventListener('abort', onAbort);
+    clearTimeout(timer);
+    signal.throwIfAborted();
+  });
+}

@@ -4,6 +4,8 @@ import { fieldValue, resourceValue } from './downward-value.ts';
 import type { BoardResources, PodAddresses } from './downward-value.ts';
 import { expandVariables } from './expand-variables.ts';
 import { findContainerSpec, podNamespace } from '../pod-identity.ts';
+import { withPodLimits } from './container-resources.ts';
+import { envFileValue } from './env-file.ts';
 
 /** Where the values of a container's environment come from. */
 export interface EnvironmentSources {
@@ -11,6 +13,8 @@ export interface EnvironmentSources {
   readonly board: BoardResources;
   /** Variables about Services; the container's own win. */
   readonly services: ReadonlyMap<string, string>;
+  /** The pod's volumes by name. */
+  readonly volumes: ReadonlyMap<string, { readonly hostPath: string }>;
   /** From the pod's namespace. @throws StatusError NotFound */
   getConfigMap(name: string): Promise<ConfigMap>;
   /** From the pod's namespace. @throws StatusError NotFound */
@@ -65,13 +69,23 @@ async function referredValue(
   variable: EnvVar,
   sources: EnvironmentSources,
 ): Promise<string | undefined> {
-  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = variable.valueFrom ?? {};
+  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = variable.valueFrom ?? {};
   if (fieldRef !== undefined) return fieldValue(pod, fieldRef.fieldPath, sources.addresses);
   if (resourceFieldRef !== undefined) {
     const { containerName = '', resource, divisor = '0' } = resourceFieldRef;
     const owner = containerName === '' ? container : findContainerSpec(pod, containerName);
     if (owner === undefined) throw new StatusError('BadRequest', `container ${containerName} not found`);
-    return resourceValue(owner, resource, divisor, sources.board);
+    return resourceValue(withPodLimits(pod, owner), resource, divisor, sources.board);
+  }
+  if (fileKeyRef !== undefined) {
+    const { volumeName, path, key, optional } = fileKeyRef;
+    const volume = sources.volumes.get(volumeName);
+    if (volume === undefined)
+      throw new StatusError('NotFound', `cannot find the volume "${volumeName}" referenced by FileKeyRef`);
+    const value = await envFileValue(volume.hostPath, path, key);
+    if (value === undefined && optional !== true)
+      throw new StatusError('NotFound', `environment variable key "${key}" not found in file "${path}"`);
+    return value;
   }
   const namespace = podNamespace(pod);
   if (configMapKeyRef !== undefined) {

@@ -59,9 +59,18 @@ export interface LimitFacts {
   readonly hasSwapLimit: boolean;
 }
 
+/** The container with the pod's limit in place of each that it lacks: runtimes such as the JVM size themselves by it (KEP-2837). */
+export function withPodLimits(pod: Pod, container: Container): Container {
+  const ofPod = pod.spec?.resources?.limits;
+  if (ofPod === undefined) return container;
+  const { limits, requests } = container.resources ?? {};
+  const resources = { limits: { ...ofPod, ...limits }, requests: { cpu: '0', memory: '0', ...limits, ...requests } };
+  return { ...container, resources };
+}
+
 /** The container's limits for the runtime. */
 export function containerResources(pod: Pod, container: Container, facts: LimitFacts): LinuxResources {
-  const own = amounts(container.resources);
+  const own = amounts(withPodLimits(pod, container).resources);
   const quota = cpuQuota(own.cpuLimitMilli);
   const memory = own.memoryLimitBytes;
   return {

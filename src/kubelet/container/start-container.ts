@@ -102,6 +102,7 @@ async function makeConfig(
   const environment = await containerEnvironment(pod, container, {
     addresses: { podIps, hostIps: deps.hostIps },
     board: deps.board,
+    volumes: facts.volumes,
     services: serviceEnvironment(...(await visibleServices(deps, pod, signal))),
     getConfigMap: async (name) => deps.objects.getConfigMap(pod, name, signal),
     getSecret: async (name) => deps.objects.getSecret(pod, name, signal),

@@ -12,10 +12,11 @@ import { hasCriticalPriority, rankPods } from './pod-use.ts';
 import type { PodUse } from './pod-use.ts';
 import { PressureConditions } from './pressure-conditions.ts';
 import { metThresholds, pressuresOf, starvedOf } from './thresholds.ts';
-import type { MetThreshold, Observations, PressureType, Thresholds } from './thresholds.ts';
+import type { MetThreshold, Observations, PressureType, Signal, SoftEviction, Thresholds } from './thresholds.ts';
 
 interface EvictionOptions {
   readonly thresholds: Thresholds;
+  readonly soft?: SoftEviction | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** How much is left of everything. */
@@ -50,12 +51,16 @@ const CALL_MS = 20_000;
 /**
  * Keeps the board alive when it runs short: tells of it by the Node's conditions, takes no pods that would make it
  * worse, frees the card of what nobody uses, and ends one pod after the other, the least deserving first (upstream
- * eviction_manager.go, hard thresholds).
+ * eviction_manager.go).
  */
 export class EvictionManager {
   readonly #options: EvictionOptions;
   readonly #conditions = new PressureConditions();
   readonly #evictions = new Map<string, number>();
+  /** Since when each signal has been below its soft threshold, by the monotonic clock. */
+  #softSinceMs = new Map<Signal, number>();
+  /** The pod that a soft threshold evicted last: it may take minutes to end, and no other is evicted softly meanwhile. */
+  #softlyEvicted: string | undefined;
   #storageLookMs = Number.NEGATIVE_INFINITY;
   #isClose = false;
 
@@ -99,7 +104,7 @@ export class EvictionManager {
     }
   }
 
-  /** Looks once. @returns whom it evicted */
+  /** Looks once. @returns whom it evicted at once; a soft eviction is not waited for */
   async look(signal: AbortSignal): Promise<readonly Pod[]> {
     const { clock, thresholds, observe, onChange } = this.#options;
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]);
@@ -107,15 +112,36 @@ export class EvictionManager {
     const met = metThresholds(thresholds, observations);
     const close = metThresholds(thresholds, twiceAsShort(observations));
     this.#isClose = close.some(({ signal }) => starvedOf(signal) === 'memory');
-    if (this.#conditions.update(pressuresOf(met), clock.monotonicMs())) onChange();
+    const metSoftly = metThresholds(this.#options.soft?.thresholds ?? {}, observations);
+    const overdue = this.#overdue(metSoftly);
+    if (this.#conditions.update(pressuresOf([...met, ...metSoftly]), clock.monotonicMs())) onChange();
     const spilled = await this.#evictSpilling(limit);
     if (spilled.length > 0) return spilled;
     const [first] = met;
-    return first === undefined ? [] : this.#reclaim(first, signal);
+    if (first !== undefined)
+      return this.#reclaim(first, { thresholds, podGraceSecondsMax: HARD_GRACE_SECONDS }, signal);
+    const { soft, isGone } = this.#options;
+    if (soft === undefined || overdue === undefined) return [];
+    if (this.#softlyEvicted !== undefined && !isGone(this.#softlyEvicted)) return [];
+    const [pod] = await this.#reclaim(overdue, soft, signal);
+    this.#softlyEvicted = pod === undefined ? undefined : podUid(pod);
+    return [];
   }
 
-  async #reclaim(first: MetThreshold, signal: AbortSignal): Promise<readonly Pod[]> {
-    const { thresholds, observe, emit, log, reclaimDisk, activePods, readUses } = this.#options;
+  /** Notes which soft thresholds are met now. @returns the first that has been for its whole grace period */
+  #overdue(met: readonly MetThreshold[]): MetThreshold | undefined {
+    const { clock, soft } = this.#options;
+    const nowMs = clock.monotonicMs();
+    this.#softSinceMs = new Map(met.map(({ signal }) => [signal, this.#softSinceMs.get(signal) ?? nowMs]));
+    return met.find(({ signal }) => nowMs - (this.#softSinceMs.get(signal) ?? nowMs) >= (soft?.graceMs(signal) ?? 0));
+  }
+
+  async #reclaim(
+    first: MetThreshold,
+    { thresholds, podGraceSecondsMax }: Omit<SoftEviction, 'graceMs'>,
+    signal: AbortSignal,
+  ): Promise<readonly Pod[]> {
+    const { observe, emit, log, reclaimDisk, activePods, readUses } = this.#options;
     const starved = starvedOf(first.signal);
     emit({ type: 'Warning', reason: 'EvictionThresholdMet', message: `Attempting to reclaim ${starved}` });
     const isDisk = starved === 'ephemeral-storage' || starved === 'inodes';
@@ -129,7 +155,11 @@ export class EvictionManager {
     const uses = await readUses(activePods(), isDisk, limit);
     for (const use of rankPods(starved, uses)) {
       const message = evictionMessage(first, use);
-      if (this.#evict(use.pod, first.signal, { message, isDisruption: true })) return [use.pod];
+      const graceSeconds = Math.max(
+        HARD_GRACE_SECONDS,
+        Math.min(use.pod.spec?.terminationGracePeriodSeconds ?? 0, podGraceSecondsMax),
+      );
+      if (this.#evict(use.pod, first.signal, { message, isDisruption: true, graceSeconds })) return [use.pod];
     }
     log.warn('the board is short and there is no pod to evict', { of: starved });
     return [];
@@ -151,12 +181,12 @@ export class EvictionManager {
     return evicted;
   }
 
-  #evict(pod: Pod, cause: string, end: Pick<PodEnd, 'message' | 'isDisruption'>): boolean {
+  #evict(pod: Pod, cause: string, end: Omit<PodEnd, 'reason'>): boolean {
     const { log, evict } = this.#options;
     if (isStaticPod(pod) || hasCriticalPriority(pod)) return false;
     log.warn('a pod is evicted', { pod: describePod(pod), message: end.message });
     this.#evictions.set(cause, (this.#evictions.get(cause) ?? 0) + 1);
-    evict(pod, { ...end, reason: EVICTED, graceSeconds: HARD_GRACE_SECONDS });
+    evict(pod, { graceSeconds: HARD_GRACE_SECONDS, ...end, reason: EVICTED });
     return true;
   }
 

@@ -50,6 +50,7 @@ export function makeEviction({ parts, options, board }: KubeletContext, around: 
   const { kubelet, imageGarbage, emit, onChange } = around;
   return new EvictionManager({
     thresholds: options.evictionHard,
+    soft: options.evictionSoft,
     clock,
     log: log.part('eviction'),
     observe: async (signal) => observe(places, signal),

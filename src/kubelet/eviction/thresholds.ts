@@ -29,6 +29,15 @@ export type Observations = ReadonlyMap<Signal, Observation>;
 /** The most that may be used up: `100Mi`, or a share of what there is, `10%`. */
 export type Thresholds = Readonly<Partial<Record<Signal, string>>>;
 
+/** Thresholds that evict only when a board stays below them, and that let a pod end in order. */
+export interface SoftEviction {
+  readonly thresholds: Thresholds;
+  /** How long a signal must have been below its threshold. */
+  readonly graceMs: (signal: Signal) => number;
+  /** An evicted pod gets its own grace period, up to this. */
+  readonly podGraceSecondsMax: number;
+}
+
 /** A signal below its threshold. */
 export interface MetThreshold extends Observation {
   readonly signal: Signal;

@@ -44,6 +44,8 @@ export function nodeFactsReader(from: NodeFactsOptions): (signal: AbortSignal) =
       podsMax: options.podsMax,
       devices: from.devices(),
       addresses: options.nodeIps,
+      hasCloudController: options.hasCloudController,
+      providerId: options.providerId,
       port: options.server.port,
       runtimeVersion: `${version.name}://${version.version}`,
       images: withStandbyNames(images, from.standby()),

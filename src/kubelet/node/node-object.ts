@@ -11,6 +11,15 @@ import { KUBERNETES_VERSION } from '../../api/version.ts';
 /** The Kubernetes version whose kubelet this one stands for. */
 export const KUBELET_VERSION = `${KUBERNETES_VERSION}+bramble`;
 
+/** Keeps pods off a new Node until the cloud controller manager has looked at it. */
+const UNINITIALIZED: Taint = {
+  key: 'node.cloudprovider.kubernetes.io/uninitialized',
+  value: 'true',
+  effect: 'NoSchedule',
+};
+/** Newer features that schedulers and API servers use only on Nodes that declare them (KEP-5328); sorted. */
+const FEATURES = ['InPlacePodLevelResourcesVerticalScaling', 'InPlacePodVerticalScalingInitContainers'];
+
 /** Images told of in the Node object, the largest first (upstream nodeStatusMaxImages). */
 const IMAGES_MAX = 50;
 const IMAGE_NAMES_MAX = 5;
@@ -34,6 +43,9 @@ export interface NodeFacts {
   /** What plugins have brought. */
   readonly devices: ReadonlyMap<string, DeviceCount>;
   readonly addresses: readonly string[];
+  /** A cloud controller manager writes the Node's addresses; ours are a hint to it. */
+  readonly hasCloudController?: boolean;
+  readonly providerId?: string;
   readonly port: number;
   /** `containerd://1.7.24` */
   readonly runtimeVersion: string;
@@ -62,17 +74,25 @@ export function newNode(
   facts: NodeFacts,
   given: { readonly labels: Readonly<Record<string, string>>; readonly taints: readonly Taint[] },
 ): Node {
+  const { hasCloudController = false, providerId: providerID = '' } = facts;
+  const taints = [...given.taints, ...(hasCloudController ? [UNINITIALIZED] : [])];
+  const spec = { ...(taints.length === 0 ? {} : { taints }), ...(providerID === '' ? {} : { providerID }) };
   return {
     apiVersion: 'v1',
     kind: 'Node',
     metadata: {
       name: facts.name,
       labels: nodeLabels(facts.name, facts.board.architecture, given.labels),
-      annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
+      annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true', ...cloudAnnotations(facts) },
     },
-    ...(given.taints.length === 0 ? {} : { spec: { taints: [...given.taints] } }),
+    ...(Object.keys(spec).length === 0 ? {} : { spec }),
     status: nodeStatus(facts, undefined),
   };
+}
+
+/** Tells a cloud controller manager which of the machine's addresses the board uses. */
+export function cloudAnnotations({ hasCloudController, addresses }: NodeFacts): Record<string, string> {
+  return hasCloudController === true ? { 'alpha.kubernetes.io/provided-node-ip': addresses.join(',') } : {};
 }
 
 /** The labels that a node carries by itself, and those it was given. */
@@ -111,10 +131,13 @@ export function nodeStatus(facts: NodeFacts, before: NodeStatus | undefined): No
       ...counted(facts.devices, ({ healthy }) => healthy),
     },
     conditions: nodeConditions(facts, before?.conditions ?? []),
-    addresses: [
-      ...facts.addresses.map((address) => ({ type: 'InternalIP', address })),
-      { type: 'Hostname', address: facts.name },
-    ],
+    addresses:
+      facts.hasCloudController === true && before?.addresses !== undefined
+        ? before.addresses
+        : [
+            ...facts.addresses.map((address) => ({ type: 'InternalIP', address })),
+            { type: 'Hostname', address: facts.name },
+          ],
     daemonEndpoints: { kubeletEndpoint: { Port: facts.port } },
     nodeInfo: {
       machineID: board.machineId,
@@ -128,6 +151,7 @@ export function nodeStatus(facts: NodeFacts, before: NodeStatus | undefined): No
       operatingSystem: 'linux',
       architecture: board.architecture,
     },
+    declaredFeatures: [...FEATURES],
     images: nodeImages(facts.images),
     volumesInUse: [...facts.volumesInUse],
   };

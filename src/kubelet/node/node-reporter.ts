@@ -7,7 +7,7 @@ import type { Log } from '../../process/log.ts';
 import { pause } from '../../process/pause.ts';
 import { nodeEvents } from './node-events.ts';
 import type { NodeEvent } from './node-events.ts';
-import { hasStatusChanged, newNode, nodeLabels, nodeStatus } from './node-object.ts';
+import { cloudAnnotations, hasStatusChanged, newNode, nodeLabels, nodeStatus } from './node-object.ts';
 import type { NodeFacts } from './node-object.ts';
 
 interface NodeReporterOptions {
@@ -87,7 +87,7 @@ export class NodeReporter {
     const status = nodeStatus(facts, before);
     const isDue = clock.monotonicMs() - this.#reportedMs >= reportMs;
     if (!isDue && !hasStatusChanged(before, status)) return;
-    await this.#patchStatus(before, status, signal);
+    await this.#patchStatus(before, status, facts.hasCloudController !== true, signal);
     for (const event of nodeEvents(nodeName, found === undefined ? undefined : before, status))
       this.#options.emit(event);
     this.#reportedMs = clock.monotonicMs();
@@ -106,18 +106,27 @@ export class NodeReporter {
     const { client, nodeName, labels } = this.#options;
     const wanted = nodeLabels(nodeName, facts.board.architecture, labels);
     const changed = Object.entries(wanted).filter(([key, value]) => node.metadata?.labels?.[key] !== value);
-    if (changed.length === 0) return node;
-    const body = { metadata: { labels: Object.fromEntries(changed) } };
+    const annotations = cloudAnnotations(facts);
+    const isAnnotated = Object.entries(annotations).every(
+      ([key, value]) => node.metadata?.annotations?.[key] === value,
+    );
+    if (changed.length === 0 && isAnnotated) return node;
+    const body = { metadata: { labels: Object.fromEntries(changed), ...(isAnnotated ? {} : { annotations }) } };
     return client.patch(nodes, { namespace: '', name: nodeName }, { type: 'merge', body }, { signal });
   }
 
-  async #patchStatus(before: NodeStatus | undefined, status: NodeStatus, signal: AbortSignal): Promise<void> {
+  async #patchStatus(
+    before: NodeStatus | undefined,
+    status: NodeStatus,
+    ownsAddresses: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { client, nodeName } = this.#options;
     const { allocatable = {} } = status;
     // A merge keeps what is not said to be gone.
     const gone = Object.keys(before?.allocatable ?? {}).filter((name) => !(name in allocatable));
     // Addresses merge by type: two of one type would be taken for one, so the list is replaced.
-    const addresses = [...(status.addresses ?? []), { $patch: 'replace' }];
+    const addresses = ownsAddresses ? [...(status.addresses ?? []), { $patch: 'replace' }] : undefined;
     const left = { ...allocatable, ...Object.fromEntries(gone.map((name) => [name, null])) };
     const body = { status: { ...status, addresses, allocatable: left } };
     const key = { namespace: '', name: nodeName };

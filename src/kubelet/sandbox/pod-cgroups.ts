@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Pod } from '../../api/objects.ts';
 import { podRequests } from '../../api/pod-requests.ts';
 import { qosClass } from '../../api/qos-class.ts';
@@ -10,10 +10,13 @@ import { cpuShares, cpuWeight, PERIOD_US, podLimits } from '../container/contain
 import type { PodLimits } from '../container/container-resources.ts';
 import { cgroupParent, podCgroupPath, qosCgroupPath } from './pod-cgroup-name.ts';
 import type { CgroupDriver } from './pod-cgroup-name.ts';
+import type { Slices } from '../../host/systemd-slices.ts';
 
 interface PodCgroupsOptions {
   readonly version: 1 | 2;
   readonly driver: CgroupDriver;
+  /** For the systemd driver. */
+  readonly slices?: Slices | undefined;
   /** Above `kubepods`; `/` on a board. */
   readonly root: string;
   /** `/sys/fs/cgroup` */
@@ -34,6 +37,8 @@ const V2_CONTROLLERS = '+cpu +cpuset +memory +pids +io +hugetlb';
  */
 export class PodCgroups {
   readonly #options: PodCgroupsOptions;
+  /** The properties that each slice was given last: systemctl is not started for each sync of a pod. */
+  readonly #sliceProperties = new Map<string, string>();
   #burstableShares: number | undefined;
 
   constructor(options: PodCgroupsOptions) {
@@ -48,8 +53,7 @@ export class PodCgroups {
 
   /** Makes `kubepods` and the classes below it, with the limit of all pods together. */
   async ensureRoot(): Promise<void> {
-    const { driver, allocatableBytes, allocatableCpuMilli } = this.#options;
-    if (driver === 'systemd') return; // systemd makes slices when the runtime asks for a scope in them
+    const { allocatableBytes, allocatableCpuMilli } = this.#options;
     const all = { cpuShares: cpuShares(allocatableCpuMilli), cpuQuotaUs: 0, memoryBytes: allocatableBytes };
     await this.#ensure(qosCgroupPath('Guaranteed'), all);
     // Best-effort pods get what others leave; balance() sets the share of burstable pods once they are known.
@@ -64,7 +68,6 @@ export class PodCgroups {
    * @param pods all that run
    */
   async balance(pods: readonly Pod[]): Promise<void> {
-    if (this.#options.driver === 'systemd') return;
     const burstable = pods.filter((pod) => qosClass(pod) === 'Burstable');
     const milli = burstable.reduce((sum, pod) => sum + (podRequests(pod).get('cpu') ?? 0), 0);
     const shares = cpuShares(milli);
@@ -76,15 +79,14 @@ export class PodCgroups {
 
   /** Makes the pod's cgroup with its limits. */
   async ensure(pod: Pod): Promise<void> {
-    if (this.#options.driver === 'systemd') return;
     await this.#ensure(podCgroupPath(pod), podLimits(pod));
   }
 
   /** What all pods together may use of the memory and what is left of it; undefined where they have no limit. */
   async podsMemory(): Promise<{ readonly available: number; readonly capacity: number } | undefined> {
     const { mount, root, driver } = this.#options;
-    if (driver === 'systemd') return undefined;
-    const group = join(root, ...qosCgroupPath('Guaranteed'));
+    if (driver === 'systemd' && this.#options.slices === undefined) return undefined;
+    const group = cgroupParent(qosCgroupPath('Guaranteed'), driver, root);
     const [capacity, needed] = [await memoryLimit(mount, group), await neededBytes(mount, group)];
     if (capacity === undefined || needed === undefined) return undefined;
     return { capacity, available: Math.max(0, capacity - needed) };
@@ -92,25 +94,49 @@ export class PodCgroups {
 
   /** Removes the pod's cgroup; one that still has processes stays for the next time. */
   async remove(pod: Pod): Promise<void> {
-    if (this.#options.driver === 'systemd') return;
-    for (const folder of this.#allFolders(podCgroupPath(pod))) await removeTree(folder);
+    await this.#remove(podCgroupPath(pod));
   }
 
   /** Removes the cgroups of pods that are gone: what was busy when they ended, or ended while no kubelet ran. */
   async removeOrphans(isGone: (podUid: string) => boolean): Promise<void> {
-    if (this.#options.driver === 'systemd') return; // which removes empty slices
+    if (this.#options.driver === 'systemd' && this.#options.slices === undefined) return;
     for (const qos of ['Guaranteed', 'Burstable', 'BestEffort'] as const)
       for (const folder of this.#allFolders(qosCgroupPath(qos)))
-        for (const name of await readdir(folder).catch(() => []))
-          if (name.startsWith('pod') && isGone(name.slice('pod'.length))) await removeTree(join(folder, name));
+        for (const name of await readdir(folder).catch(() => [])) {
+          const uid = /^(?:kubepods-(?:[a-z]+-)?)?pod([^.]+)(?:\.slice)?$/.exec(name)?.[1]?.replaceAll('_', '-');
+          if (uid !== undefined && isGone(uid)) await this.#remove([...qosCgroupPath(qos), `pod${uid}`]);
+        }
+  }
+
+  async #remove(path: readonly string[]): Promise<void> {
+    const { driver, slices, log } = this.#options;
+    if (driver === 'systemd') {
+      if (slices === undefined) return;
+      this.#sliceProperties.delete(sliceOf(path));
+      await slices.remove(sliceOf(path)).catch((error: unknown) => log.debug('a slice cannot be stopped', { error }));
+    }
+    for (const folder of this.#allFolders(path)) await removeTree(folder);
   }
 
   async #ensure(path: readonly string[], limits: PodLimits): Promise<void> {
+    const { driver, version } = this.#options;
     try {
-      await (this.#options.version === 1 ? this.#ensureV1(path, limits) : this.#ensureV2(path, limits));
+      if (driver === 'systemd') await this.#ensureSlice(sliceOf(path), limits);
+      else await (version === 1 ? this.#ensureV1(path, limits) : this.#ensureV2(path, limits));
     } catch (error) {
       this.#options.log.debug('a cgroup cannot be made', { path: path.join('/'), error });
     }
+  }
+
+  async #ensureSlice(unit: string, { cpuShares: shares, cpuQuotaUs, memoryBytes }: PodLimits): Promise<void> {
+    const properties = [
+      `CPUWeight=${cpuWeight(shares)}`,
+      `CPUQuota=${cpuQuotaUs > 0 ? `${Math.ceil((cpuQuotaUs * 100) / PERIOD_US)}%` : ''}`,
+      `MemoryMax=${memoryBytes > 0 ? memoryBytes : 'infinity'}`,
+    ];
+    if (this.#sliceProperties.get(unit) === properties.join()) return;
+    await this.#options.slices?.ensure(unit, properties);
+    this.#sliceProperties.set(unit, properties.join());
   }
 
   async #ensureV1(path: readonly string[], limits: PodLimits): Promise<void> {
@@ -153,10 +179,14 @@ export class PodCgroups {
 
   /** Also removes groups that the runtime made: it uses every hierarchy, systemd's too, and removes only its containers' groups. */
   #allFolders(path: readonly string[]): readonly string[] {
-    const { version, mount, root } = this.#options;
-    if (version === 2) return this.#folders(path);
-    return readdirSync(mount).map((hierarchy) => join(mount, hierarchy, root, ...path));
+    const { version, mount, root, driver } = this.#options;
+    const group = cgroupParent(path, driver, root);
+    return (version === 2 ? [''] : readdirSync(mount)).map((hierarchy) => join(mount, hierarchy, group));
   }
+}
+
+function sliceOf(path: readonly string[]): string {
+  return basename(cgroupParent(path, 'systemd'));
 }
 
 async function write(folder: string, file: string, value: number | string): Promise<void> {

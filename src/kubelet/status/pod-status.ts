@@ -63,6 +63,7 @@ export function podStatus(facts: StatusFacts): PodStatus {
     containerStatuses: main,
     ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
     qosClass: pod.status?.qosClass ?? qosClass(pod),
+    ...(pod.spec?.resources === undefined ? {} : { resources: pod.spec.resources }),
   };
   const { pendingResize, isResizing } = facts;
   const conditions = podConditions({

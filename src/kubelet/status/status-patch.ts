@@ -28,6 +28,8 @@ export function statusPatch(api: PodStatus, wanted: PodStatus): Record<string, u
   const patch: Record<string, unknown> = {};
   for (const name of FIELDS)
     if (!isSame(api[name], wanted[name])) patch[name] = wanted[name] === undefined ? null : wanted[name];
+  if (!isSame(api.resources ?? {}, wanted.resources ?? {}))
+    patch['resources'] = { ...wanted.resources, $patch: 'replace' };
   for (const name of ADDRESS_LISTS) {
     const now = wanted[name] ?? [];
     const gone = (api[name] ?? []).filter(({ ip }) => !now.some((one) => one.ip === ip));

@@ -1,7 +1,8 @@
-import { constants } from 'node:fs';
+import { constants, createReadStream } from 'node:fs';
 import { chmod, mkdir, open, realpath, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { StatusError } from '../../api/status.ts';
 import { bindMount } from '../../host/mount.ts';
 import { mustAnswer } from '../../host/remote-mount.ts';
@@ -32,6 +33,22 @@ export async function mountSubPath(volume: string, subPath: string, target: stri
       await writeFile(target, '');
     }
     await bindMount(nameOf(place), target);
+  } finally {
+    await place.close();
+  }
+}
+
+/** A file's text. As for mountSubPath(), no link leads out of the volume. @throws StatusError BadRequest */
+export async function readInVolume(volume: string, path: string, bytesMax: number): Promise<string> {
+  const base = await realpath(volume);
+  const real = await realpath(join(base, path)).catch(() => undefined);
+  if (real === undefined) throw new StatusError('BadRequest', `the volume has no file "${path}"`);
+  const place = await openBelow(base, relative(base, real));
+  try {
+    const found = await place.stat();
+    if (!found.isFile() || found.size > bytesMax)
+      throw new StatusError('BadRequest', `"${path}" must be a plain file of at most ${bytesMax} bytes`);
+    return await text(createReadStream(nameOf(place), { end: bytesMax }));
   } finally {
     await place.close();
   }

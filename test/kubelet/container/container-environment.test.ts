@@ -10,6 +10,7 @@ import { containerOf, podOf } from '../runtime-state.ts';
 const SOURCES: EnvironmentSources = {
   addresses: { podIps: ['10.244.1.2'], hostIps: ['192.0.2.7'] },
   board: { cpuMilli: 4000, memoryBytes: 1 << 30, ephemeralStorageBytes: 1 << 30 },
+  volumes: new Map(),
   services: new Map([['WEB_SERVICE_HOST', '10.96.0.5']]),
   getConfigMap: async (name) => {
     if (name !== 'conf') throw notFound('configmaps', name);
@@ -122,4 +123,32 @@ void t.test('serviceEnvironment() names hosts and ports, and skips headless Serv
     MY_WEB_PORT_53_UDP_ADDR: '10.96.0.5',
   });
   t.end();
+});
+
+void t.test('a variable comes from a file that an init container has left in a volume', async (t) => {
+  const folder = t.testdir({
+    outside: "A='secret'",
+    volume: {
+      'good.env': "# made by init\n\n  A='one' # first\nB='two\nlines'\nC= 'empty'\n",
+      'bad.env': 'A=hidden\n',
+      'link.env': t.fixture('symlink', '../outside'),
+    },
+  });
+  const volumes = new Map([['made', { hostPath: `${folder}/volume` }]]);
+  const read = async (path: string, key: string, optional = false): Promise<string | undefined> => {
+    const env = [{ name: 'X', valueFrom: { fileKeyRef: { volumeName: 'made', path, key, optional } } }];
+    return (await containerEnvironment(podOf({}), containerOf('main', { env }), { ...SOURCES, volumes })).get('X');
+  };
+  t.same([await read('good.env', 'A'), await read('good.env', 'B')], ['one', 'two\nlines']);
+  t.equal(await read('good.env', 'C', true), undefined);
+  await t.rejects(read('good.env', 'D'), /key "D" not found in file "good.env"/);
+  await t.rejects(read('bad.env', 'A'), /line 1 of "bad.env" is not NAME='value'$/);
+  await t.rejects(read('link.env', 'A'), /leads outside of its volume/);
+  await t.rejects(read('.', 'A'), /must be a plain file/);
+});
+
+void t.test("a container without a limit of its own is told the pod's", async (t) => {
+  const env = [{ name: 'X', valueFrom: { resourceFieldRef: { resource: 'limits.memory' } } }];
+  const pod = podOf({ resources: { limits: { memory: '1Mi' } } });
+  t.equal((await containerEnvironment(pod, containerOf('main', { env }), SOURCES)).get('X'), '1048576');
 });

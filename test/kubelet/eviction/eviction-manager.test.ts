@@ -21,10 +21,13 @@ function pod(name: string, spec: object = {}, annotations: Record<string, string
 function makeBoard(...pods: readonly Pod[]) {
   const clock = createFakeClock();
   const seen = new Map<Signal, Observation>([['memory.available', { available: 500 * MIB, capacity: 1024 * MIB }]]);
+  const soft: Partial<Record<Signal, string>> = {};
+  const ending = new Set<string>();
   const log: string[] = [];
   let onReclaim = (): void => undefined;
   const manager = new EvictionManager({
     thresholds: DEFAULT_THRESHOLDS,
+    soft: { thresholds: soft, graceMs: () => 90_000, podGraceSecondsMax: 20 },
     clock,
     log: silentLog,
     observe: async () => seen,
@@ -36,7 +39,7 @@ function makeBoard(...pods: readonly Pod[]) {
       }),
     activePods: () => pods,
     evict: ({ metadata }, end) => log.push(`evict ${metadata?.name} ${end.graceSeconds} ${end.message}`),
-    isGone: () => true,
+    isGone: (uid) => !ending.has(uid),
     reclaimDisk: async () => {
       log.push('reclaim');
       onReclaim();
@@ -44,7 +47,7 @@ function makeBoard(...pods: readonly Pod[]) {
     emit: ({ reason, message }) => log.push(`${reason} ${message}`),
     onChange: () => log.push('changed'),
   });
-  return { manager, clock, seen, log, setReclaim: (act: () => void) => (onReclaim = act) };
+  return { manager, clock, seen, soft, ending, log, setReclaim: (act: () => void) => (onReclaim = act) };
 }
 
 void t.test(
@@ -124,3 +127,24 @@ void t.test('a board without memory tells so, refuses best-effort pods and evict
   t.ok((await board.eventsOf('web')).includes('Evicted'));
   t.equal(board.runtime.running().length, 0);
 });
+
+void t.test(
+  'a soft threshold evicts only when it lasts, one pod at a time, and lets the pod end in order',
+  async (t) => {
+    const { manager, clock, seen, soft, ending, log } = makeBoard(pod('web', { terminationGracePeriodSeconds: 30 }));
+    soft['memory.available'] = '300Mi';
+    const graces = async (mib: number, afterMs: number): Promise<string[]> => {
+      seen.set('memory.available', { available: mib * MIB, capacity: 1024 * MIB });
+      await clock.advance(afterMs);
+      await manager.look(signal);
+      return log.splice(0).flatMap((line) => /^evict web (\d+)/.exec(line)?.[1] ?? []);
+    };
+    t.same(await graces(200, 0), []);
+    t.same(manager.pressures, ['MemoryPressure']);
+    t.same([await graces(400, 80_000), await graces(200, 20_000), await graces(200, 89_000)], [[], [], []]);
+    t.same(await graces(200, 1000), ['20']);
+    ending.add('web');
+    t.same(await graces(200, 10_000), []);
+    t.same(await graces(50, 1000), ['1'], 'the hard threshold does not wait');
+  },
+);

@@ -71,3 +71,26 @@ for (const version of [1, 2] as const)
     const left = await readdir(folder, { recursive: true });
     t.same(left.toSorted(), ['besteffort', 'burstable', 'burstable/podhere', 'podhere']);
   });
+
+void t.test('under the systemd driver a pod has a slice with its limits, which goes with it', async (t) => {
+  const mount = t.testdir({ 'kubepods.slice': { 'kubepods-podold_1.slice': {}, 'kubepods-burstable.slice': {} } });
+  const calls: string[] = [];
+  const slices = {
+    ensure: async (unit: string, properties: readonly string[]) => void calls.push(`${unit} ${properties.join(' ')}`),
+    remove: async (unit: string) => void calls.push(`remove ${unit}`),
+  };
+  const cgroups = new PodCgroups({ ...OPTIONS, driver: 'systemd', slices, version: 2, root: '/', mount });
+  const whole = {
+    metadata: { uid: 'a-1' },
+    spec: { containers: [], resources: { limits: GUARANTEED } },
+  } as unknown as Pod;
+  await cgroups.ensure(whole);
+  await cgroups.ensure(whole);
+  await cgroups.remove(whole);
+  await cgroups.removeOrphans((uid) => uid === 'old-1');
+  t.same(calls, [
+    'kubepods-poda_1.slice CPUWeight=39 CPUQuota=100% MemoryMax=67108864',
+    'remove kubepods-poda_1.slice',
+    'remove kubepods-podold_1.slice',
+  ]);
+});

@@ -48,6 +48,7 @@ export const ROLES: readonly Role[] = [
   // Upstream gives all Leases of the namespace.
   ...LOCKS.map((name) => role('kube-system', `system::leader-locking-${name}`, lockRules(name))),
   role('kube-system', 'system:controller:bootstrap-signer', [allow('get list watch', 'core', 'secrets')]),
+  role('kube-system', 'system:controller:cloud-provider', [allow('create get list watch', 'core', 'configmaps')]),
   role('kube-system', 'system:controller:token-cleaner', [allow('delete get list watch', 'core', 'secrets'), EVENTS]),
   role('kube-public', 'system:controller:bootstrap-signer', [
     allow('get list watch', 'core', 'configmaps'),
@@ -66,6 +67,7 @@ export const ROLE_BINDINGS: readonly RoleBinding[] = [
     binding('kube-system', `system::leader-locking-${name}`, [user(`system:${name}`), serviceAccount(name)]),
   ),
   binding('kube-system', 'system:controller:bootstrap-signer', [serviceAccount('bootstrap-signer')]),
+  binding('kube-system', 'system:controller:cloud-provider', [serviceAccount('cloud-provider')]),
   binding('kube-system', 'system:controller:token-cleaner', [serviceAccount('token-cleaner')]),
   binding('kube-public', 'system:controller:bootstrap-signer', [serviceAccount('bootstrap-signer')]),
   ...BRAMBLE_NAMESPACED_BINDINGS,
