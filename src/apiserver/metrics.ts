@@ -7,6 +7,7 @@ import type { RequestInfo } from './request-info.ts';
 
 const SECONDS = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
 
+const DURATIONS = 'apiserver_request_duration_seconds';
 const LABELS = ['verb', 'group', 'version', 'resource', 'subresource', 'scope', 'component'];
 const NOTHING = { group: '', version: '', resource: '', subresource: '' };
 /** API verbs that upstream counts under other names. */
@@ -59,7 +60,7 @@ export class RequestMetrics {
     registers: [this.registry],
   });
   readonly #durations = new Histogram({
-    name: 'apiserver_request_duration_seconds',
+    name: DURATIONS,
     help: 'Response latency distribution in seconds for each verb, group, version, resource and scope.',
     labelNames: [...LABELS, 'dry_run'],
     buckets: SECONDS,
@@ -152,6 +153,8 @@ export class RequestMetrics {
   async text(): Promise<string> {
     for (const collect of this.#collectors) collect();
     const texts = await Promise.all([this.registry, ...this.#more].map((one) => one.metrics()));
-    return texts.join('');
+    // Dashboards ask for this name. Upstream leaves the time in webhooks and queues out of it; here it is the same histogram.
+    const durations = await this.registry.getSingleMetricAsString(DURATIONS);
+    return `${texts.join('')}${durations.replaceAll(DURATIONS, 'apiserver_request_sli_duration_seconds')}\n`;
   }
 }

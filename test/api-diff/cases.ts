@@ -23,7 +23,7 @@ const NEVER_STORED =
   /Webhook|Policy(?:Binding)?$|^(?:APIService|FlowSchema|LimitRange|Namespace|ResourceQuota|ServiceCIDR)$/;
 const STORED_ALL_THE_SAME = new Set(['NetworkPolicy']);
 /** A binding needs a pod, and kube-apiserver serves no beta kind by default. */
-const LEFT_OUT = new Set(['Binding', 'StorageVersionMigration']);
+const isLeftOut = ({ kind, version }: Kind): boolean => kind === 'Binding' || version.includes('beta');
 const SENT_AS = {
   apply: new Set(['as it is', 'null', 'empty', 'twice']),
   update: new Set(['as it is', 'drop', 'zero', 'other', 'other unit']),
@@ -31,7 +31,7 @@ const SENT_AS = {
 
 /** Every case, kind by kind. */
 export function* allCases(): Generator<Case> {
-  for (const kind of KINDS.filter((one) => !LEFT_OUT.has(one.kind))) {
+  for (const kind of KINDS.filter((one) => !isLeftOut(one))) {
     const apiVersion = apiVersionOf(kind);
     const root = `${kind.group === '' ? '/api' : '/apis'}/${apiVersion}`;
     const collection = `${root}${kind.namespaced ? '/namespaces/default' : ''}/${kind.plural}`;

@@ -29,6 +29,25 @@ Um+cJXaLaMJ4MdaBxGCuHL6wvWHO2NTPLFUPuoxRsqrsEIBssHXKT0IFzeJqCs8A
 -----END CERTIFICATE REQUEST-----
 `;
 
+const AUTHORITY = `-----BEGIN CERTIFICATE-----
+MIIBMjCB5aADAgECAhQK6JvTeni78FOIkdI5W/SW6ln29DAFBgMrZXAwDjEMMAoG
+A1UEAwwDd2ViMCAXDTI2MTIyNjAxNTIxM1oYDzIxMjYxMjAyMDE1MjEzWjAOMQww
+CgYDVQQDDAN3ZWIwKjAFBgMrZXADIQA/SXAjvsYYba4s40027uXfqgWK+at4FMHA
+itKf3nOuoaNTMFEwHQYDVR0OBBYEFFJtIs/sPB+jN5FbvfMix4vfWLJoMB8GA1Ud
+IwQYMBaAFFJtIs/sPB+jN5FbvfMix4vfWLJoMA8GA1UdEwEB/wQFMAMBAf8wBQYD
+K2VwA0EALcWsC1Zq1Ia85npFwRnPYROfapd3wr6aUx+WRre6wiTojbh/tVbFbXh6
+lUUtcMZc4S2Foe3U/hqSVriWZNnsBw==
+-----END CERTIFICATE-----
+`;
+const owners = {
+  podName: 'web',
+  podUID: 'a',
+  serviceAccountName: 'web',
+  serviceAccountUID: 'b',
+  nodeName: 'web',
+  nodeUID: 'c',
+};
+
 /** By kind, or by `apiVersion kind` where two versions differ. */
 export const SEEDS: Readonly<Record<string, Fields>> = {
   APIService: {
@@ -40,6 +59,7 @@ export const SEEDS: Readonly<Record<string, Fields>> = {
   },
   ClusterRole: { rules: [policyRule] },
   ClusterRoleBinding: binding,
+  ClusterTrustBundle: { spec: { trustBundle: AUTHORITY } },
   ControllerRevision: { data: { spec: {} } },
   CronJob: { spec: { schedule: '0 3 * * *', jobTemplate: { spec: jobSpec } } },
   CSIStorageCapacity: { storageClassName: 'web' },
@@ -54,6 +74,7 @@ export const SEEDS: Readonly<Record<string, Fields>> = {
   },
   DaemonSet: workload,
   Deployment: workload,
+  DeviceTaintRule: { spec: { taint: { key: 'web', effect: 'NoSchedule' } } },
   Endpoints: { subsets: [{ addresses: [{ ip: '10.1.2.3' }], ports: [{ port: 80 }] }] },
   EndpointSlice: { addressType: 'IPv4', endpoints: [{ addresses: ['10.1.2.3'] }] },
   'v1 Event': { involvedObject: { kind: 'Pod', namespace: 'default', name: 'web' } },
@@ -94,6 +115,10 @@ export const SEEDS: Readonly<Record<string, Fields>> = {
   ReplicationController: { spec: { selector: labels, template } },
   ResourceClaim: { spec: { devices: { requests: [request] } } },
   ResourceClaimTemplate: { spec: { spec: { devices: { requests: [request] } } } },
+  PodCertificateRequest: {
+    spec: { ...owners, signerName: 'example.com/web', stubPKCS10Request: SIGNING_REQUEST.replaceAll(/-.*|\n/g, '') },
+  },
+  StorageVersionMigration: { spec: { resource: { group: 'apps', resource: 'deployments' } } },
   ResourceSlice: {
     spec: { driver: 'example.com', nodeName: 'web', pool: { name: 'web', generation: 1, resourceSliceCount: 1 } },
   },
@@ -172,6 +197,13 @@ export const SAMPLES: Readonly<Record<string, unknown>> = {
   DeviceClassConfiguration: { opaque: { driver: 'example.com', parameters: {} } },
   DeviceConstraint: { matchAttribute: 'example.com/web' },
   DeviceSelector: { cel: { expression: 'true' } },
+  ClusterTrustBundleProjection: { name: 'web', path: 'roots' },
+  PodCertificateProjection: { signerName: 'example.com/web', keyType: 'ED25519', credentialBundlePath: 'both' },
+  'PodCertificateProjection.maxExpirationSeconds': 3600,
+  'PodCertificateProjection.userAnnotations': { 'example.com/web': 'a' },
+  'PodCertificateRequestSpec.maxExpirationSeconds': 3600,
+  'PodCertificateRequestSpec.unverifiedUserAnnotations': { 'example.com/web': 'a' },
+  'ClusterTrustBundleProjection.signerName': 'example.com/web',
   DeviceTaint: { key: 'web', effect: 'NoSchedule' },
   DeviceToleration: { key: 'web' },
   DownwardAPIVolumeFile: { path: 'web', fieldRef: { fieldPath: 'metadata.name' } },
@@ -229,7 +261,8 @@ const volume = { name: 'web', persistentVolumeClaim: { claimName: 'web' } };
 export const BESIDE: Readonly<Record<string, Fields>> = {
   'APIServiceSpec.caBundle': { service: { name: 'web', namespace: 'default' } },
   'AppArmorProfile.localhostProfile': { type: 'Localhost' },
-  'ClusterTrustBundleProjection.labelSelector': { signerName: 'example.com/web' },
+  'ClusterTrustBundleProjection.labelSelector': { signerName: 'example.com/web', name: undefined },
+  'ClusterTrustBundleProjection.signerName': { name: undefined },
   'Container.restartPolicyRules': { restartPolicy: 'Never' },
   'CustomResourceConversion.webhook': { strategy: 'Webhook' },
   'CustomResourceDefinitionVersion.deprecationWarning': { deprecated: true },

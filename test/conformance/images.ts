@@ -22,7 +22,7 @@ const REGISTRY = 'registry.k8s.io/e2e-test-images';
 
 type Content = Omit<Image, 'name' | 'architecture' | 'layer'> & Partial<Pick<Image, 'layer'>>;
 
-/** By image name: what it starts, and what only it has. Names and tags are those of Kubernetes 1.36 (test/utils/image/manifest.go). */
+/** By image name: what it starts, and what only it has. Names and tags are those of Kubernetes 1.37 (test/utils/image/manifest.go). */
 async function contents(folder: string): Promise<Readonly<Record<string, Content>>> {
   await fetchDebianPrograms();
   const program = async (path: string, name: string): Promise<TarEntry> => ({
@@ -33,23 +33,23 @@ async function contents(folder: string): Promise<Readonly<Record<string, Content
   });
   const data = Buffer.from('{"image": "nautilus.jpg"}');
   return {
-    [`${REGISTRY}/agnhost:2.63.0`]: { entrypoint: ['/agnhost'], command: ['pause'] },
+    [`${REGISTRY}/agnhost:2.66.1`]: { entrypoint: ['/agnhost'], command: ['pause'] },
     [`${REGISTRY}/agnhost:2.55`]: { entrypoint: ['/agnhost'], command: ['pause'] },
-    [`${REGISTRY}/busybox:1.37.0-1`]: { command: ['sh'], above: await busybox(program) },
-    [`${REGISTRY}/glibc-dns-testing:2.0.0`]: { command: ['sh'] },
+    [`${REGISTRY}/busybox:1.37.0-2`]: { command: ['sh'], above: await busybox(program) },
+    [`${REGISTRY}/glibc-dns-testing:2.1.1`]: { command: ['sh'] },
     [`${REGISTRY}/nautilus:1.8`]: {
       entrypoint: ['/agnhost'],
       command: ['test-webserver'],
       above: [{ name: 'data.json', kind: 'file', content: data }],
     },
-    [`${REGISTRY}/nginx:1.15-4`]: { command: ['nginx', '-g', 'daemon off;'] },
-    [`${REGISTRY}/nginx:1.27-0`]: { command: ['nginx', '-g', 'daemon off;'] },
+    [`${REGISTRY}/nginx:1.27.0-2`]: { command: ['nginx', '-g', 'daemon off;'] },
+    [`${REGISTRY}/nginx:1.28.0-2`]: { command: ['nginx', '-g', 'daemon off;'] },
     [`${REGISTRY}/nonewprivs:1.4`]: { command: ['nnp'] },
     [`${REGISTRY}/sample-apiserver:1.29.2`]: {
       entrypoint: ['/sample-apiserver'],
       layer: [await program(join(folder, 'bin/sample-apiserver'), 'sample-apiserver')],
     },
-    'registry.k8s.io/etcd:3.6.8-0': {
+    'registry.k8s.io/etcd:3.7.0-0': {
       entrypoint: ['etcd'],
       above: [await program(join(debianBin('trixie'), 'etcd'), 'usr/local/bin/etcd')],
     },

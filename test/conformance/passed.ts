@@ -1,9 +1,9 @@
-// Keeps the lists of upstream's tests that have passed, one file an area, and names each that was on them and fails now.
+// Keeps the lists of upstream's tests, one file an area, and names each test that had passed and fails now.
 //   node test/conformance/passed.ts <report, as JUnit XML>
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { NOT_BEYOND } from './beyond.ts';
 
-const folder = join(import.meta.dirname, 'passed');
 const entities: Record<string, string> = {
   '&quot;': '"',
   '&#34;': '"',
@@ -13,36 +13,85 @@ const entities: Record<string, string> = {
   '&amp;': '&',
 };
 
-/** What ran, by area (`sig-apps`): the test's name → whether it passed. */
-function results(xml: string): Map<string, Map<string, boolean>> {
-  const areas = new Map<string, Map<string, boolean>>();
-  for (const [, escaped = '', status] of xml.matchAll(/<testcase name="([^"]*)"[^>]* status="([a-z]*)"/g)) {
-    const name = escaped.replace(/&[#\w]+;/g, (entity) => entities[entity] ?? entity);
-    const area = /^\[It\] \[(sig-[a-z-]+)\] /.exec(name)?.[1];
-    if (!area || status === 'skipped') continue;
-    if (!areas.has(area)) areas.set(area, new Map());
-    areas.get(area)!.set(name.slice(`[It] [${area}] `.length), status === 'passed');
+interface Result {
+  readonly area: string;
+  readonly name: string;
+  readonly isBeyond: boolean;
+  readonly state: 'passed' | 'failed' | 'not run';
+}
+
+/** Without its tags, which change their place from one version to the next. */
+function plain(name: string): string {
+  return name
+    .replaceAll(/\[[^\]]*\]/g, '')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+}
+
+function results(xml: string): Result[] {
+  return Array.from(xml.matchAll(/<testcase name="([^"]*)"[^>]* status="([a-z]*)"/g)).flatMap(
+    ([, escaped = '', status]) => {
+      const name = escaped.replace(/&[#\w]+;/g, (entity) => entities[entity] ?? entity);
+      const area = /^\[It\] \[(sig-[a-z-]+)\] /.exec(name)?.[1];
+      // A test that the end of the whole run has cut off has neither passed nor failed.
+      const state = status === 'passed' ? status : status === 'failed' || status === 'panicked' ? 'failed' : 'not run';
+      return area === undefined
+        ? []
+        : [{ area, name: plain(name), isBeyond: !new RegExp(NOT_BEYOND).test(name), state }];
+    },
+  );
+}
+
+function readLines(file: string): string[] {
+  return existsSync(file) ? readFileSync(file, 'utf8').split('\n').filter(Boolean) : [];
+}
+
+function writeLines(file: string, lines: readonly string[]): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, `${lines.join('\n')}\n`);
+}
+
+function lost({ area, name }: Result): void {
+  console.log(`passed before, and fails now: [${area}] ${name}`);
+  process.exitCode = 1;
+}
+
+/** `passed/` has the names of those that have passed. */
+function keepPassed(area: string, tests: readonly Result[]): void {
+  const file = join(import.meta.dirname, 'passed', `${area}.txt`);
+  const known = new Set(readLines(file).map(plain));
+  for (const test of tests)
+    if (test.state === 'passed') known.add(test.name);
+    else if (known.has(test.name)) lost(test);
+  writeLines(file, [...known].toSorted());
+  const count = tests.filter(({ state }) => state === 'passed').length;
+  console.log(`${area}: ${count} of ${tests.length} passed; ${known.size} on the list`);
+}
+
+/** `beyond/` has every test, as `state | name`. A reason that somebody has written as the state stays until the test passes. */
+function keepBeyond(area: string, tests: readonly Result[]): void {
+  const file = join(import.meta.dirname, 'beyond', `${area}.txt`);
+  const states = new Map(
+    readLines(file).map((line) => [line.slice(line.indexOf(' | ') + 3), line.slice(0, line.indexOf(' | '))]),
+  );
+  for (const test of tests) {
+    const before = states.get(test.name) ?? 'not run';
+    if (before === 'passed' && test.state === 'failed') lost(test);
+    states.set(test.name, before === 'not run' || test.state === 'passed' ? test.state : before);
   }
-  return areas;
+  writeLines(
+    file,
+    [...states.keys()].toSorted().map((name) => `${states.get(name)} | ${name}`),
+  );
+  const count = [...states.values()].filter((state) => state === 'passed').length;
+  console.log(`${area} beyond conformance: ${count} of ${states.size} have passed`);
 }
 
 const report = process.argv[2];
 if (!report) throw new Error('usage: node test/conformance/passed.ts <report, as JUnit XML>');
-mkdirSync(folder, { recursive: true });
-let lost = 0;
-for (const [area, tests] of results(readFileSync(report, 'utf8'))) {
-  const file = join(folder, `${area}.txt`);
-  const known = new Set(existsSync(file) ? readFileSync(file, 'utf8').split('\n').filter(Boolean) : []);
-  for (const [name, passed] of tests) {
-    if (passed) known.add(name);
-    else if (known.has(name)) {
-      lost++;
-      console.log(`passed before, and fails now: [${area}] ${name}`);
-    }
-  }
-  writeFileSync(file, [...known].toSorted().join('\n') + '\n');
-  console.log(
-    `${area}: ${[...tests.values()].filter(Boolean).length} of ${tests.size} passed; ${known.size} on the list`,
-  );
+for (const [area, tests] of Map.groupBy(results(readFileSync(report, 'utf8')), (one) => one.area)) {
+  const listed = tests.filter(({ isBeyond, state }) => !isBeyond && state !== 'not run');
+  const beyond = tests.filter(({ isBeyond }) => isBeyond);
+  if (listed.length > 0) keepPassed(area, listed);
+  if (beyond.some(({ state }) => state !== 'not run')) keepBeyond(area, beyond);
 }
-process.exitCode = lost > 0 ? 1 : 0;

@@ -7,12 +7,16 @@ focus=${2:-'\[Conformance\]'}
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$here/../.."
 PATH=$PWD/node_modules/.bin:$dir/bin:$PWD/.rack/bin:$PATH
+if [ -n "${BEYOND:-}" ]; then
+  focus=${2:-.}
+  SKIP="$(node test/conformance/beyond.ts)${SKIP:+|$SKIP}"
+fi
 
 [ -e "$dir/images.tar" ] || node test/conformance/images.ts "$dir"
 images=registry.k8s.io/e2e-test-images
 for board in $(kubectl --kubeconfig .rack/kubeconfig get nodes -o name); do
   on() { node src/main.ts rack exec "${board#node/}" -- ctr -n k8s.io images "$@"; }
-  on ls -q | grep -q $images/nautilus || on import - <"$dir/images.tar" >/dev/null
+  on ls -q | grep -q $images/agnhost:2.66.1 || on import - <"$dir/images.tar" >/dev/null
   # What a test pulls comes from beside the rack, and no board asks another registry.
   node src/main.ts rack exec "${board#node/}" -- sh -c 'mkdir -p /etc/containerd/certs.d/registry.k8s.io
     gateway=$(ip -4 route show default | cut -d " " -f 3)
@@ -32,7 +36,7 @@ registry=$!
 trap 'kill $registry' EXIT
 status=0
 # Half of a test's time is waiting: more of them run at once than there are cores. Serial ones come last, one by one.
-ginkgo run -procs="${PROCS:-4}" -no-color -timeout=3h -focus="$focus" -skip="${SKIP:-no such test}" "$dir/bin/e2e.test" -- \
+ginkgo run -procs="${PROCS:-4}" -no-color -timeout="${TIMEOUT:-3h}" -focus="$focus" -skip="${SKIP:-no such test}" "$dir/bin/e2e.test" -- \
   -kubeconfig="$report/kubeconfig" -kubectl-path="$(command -v kubectl)" -provider=skeleton \
   -report-dir="$report" -repo-root="$dir/kubernetes" -disable-log-dump ${E2E_FLAGS:-} || status=$?
 node test/conformance/passed.ts "$report/junit_01.xml" || status=1

@@ -3,6 +3,8 @@
  * that their pods run, and upstream's webhooks as programs of this machine.
  *
  *   sudo unshare --net node test/conformance/simulated.ts <folder of build.sh> [regular expression over the tests' names]
+ *
+ * `BEYOND=1` runs the tests beyond conformance instead. `PROCS` says how many run at once (those of webhooks need 1), `TIMEOUT` ends the run.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,11 +19,20 @@ import { exec } from '../../src/host/exec.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { NodeLease } from '../../src/kubelet/node/node-lease.ts';
 import { type RealCluster, startRealCluster } from '../controller/real-cluster.ts';
+import { NOT_BEYOND } from './beyond.ts';
 
 const AREAS = String.raw`\[sig-(api-machinery|auth|cli|instrumentation|architecture)\] .*\[Conformance\]`;
 /** What these look at is done by containers. */
 const NEED_BOARDS =
   'Aggregator|Guestbook|IssuerDiscovery|Kubectl (describe|expose|logs)|Update Demo|mount (an API token|projected)|attaching pod';
+const BEYOND_AREAS = String.raw`\[sig-(api-machinery|auth|cli|apps)\]`;
+const BEYOND_NEED_BOARDS = [
+  'Kubectl (Port forwarding|exec|logs|copy|events|cluster-info)|Simple pod|kubectl debug',
+  'NodeAuthenticator|set ownership and permission|restrict access by-node|private image',
+  'StatefulSetBasic|Non-retain StatefulSet|cloud load-balancer|sometimes fail|pod failure policy|only after they have failed',
+  'evict unready pods|update the status ready field',
+].join('|');
+const isBeyond = process.env['BEYOND'] === '1';
 const BOARDS = ['w1', 'w2'];
 /** Where simulated pods are: all of it leads to this machine. */
 const PODS = '10.244.0.0/16';
@@ -75,6 +86,13 @@ class Webhooks {
   }
 }
 
+/** The exit code of a pod whose command does nothing but end. */
+function exitCodeOf({ spec }: Pod): number | undefined {
+  const command = spec?.restartPolicy === 'Always' ? '' : (spec?.containers[0]?.command?.at(-1) ?? '');
+  const code = /^exit (\d+)$/.exec(command)?.[1] ?? { '/bin/true': '0', '/bin/false': '1' }[command];
+  return code === undefined ? undefined : Number(code);
+}
+
 async function run(folder: string, focus: string): Promise<number> {
   await exec(['ip', 'link', 'set', 'lo', 'up']);
   await exec(['ip', 'address', 'add', PODS, 'dev', 'lo']);
@@ -93,12 +111,15 @@ async function run(folder: string, focus: string): Promise<number> {
     webhooks.start(pod).catch((error: unknown) => console.error('a webhook does not start', error));
     return true;
   };
+  cluster.boards.exitCodeOf = exitCodeOf;
   const argv = [
     'run',
+    `-procs=${process.env['PROCS'] ?? 1}`,
+    '-grace-period=5s',
     '-no-color',
-    '-timeout=3h',
+    `-timeout=${process.env['TIMEOUT'] ?? '3h'}`,
     `-focus=${focus}`,
-    `-skip=${NEED_BOARDS}`,
+    `-skip=${isBeyond ? `${NOT_BEYOND}|${BEYOND_NEED_BOARDS}` : NEED_BOARDS}`,
     join(folder, 'bin/e2e.test'),
     '--',
     `-kubeconfig=${join(cluster.api.folder, 'kubeconfig')}`,
@@ -120,6 +141,6 @@ async function run(folder: string, focus: string): Promise<number> {
   return code ?? 1;
 }
 
-const [, , folder, focus = AREAS] = process.argv;
+const [, , folder, focus = isBeyond ? BEYOND_AREAS : AREAS] = process.argv;
 if (folder === undefined) throw new Error('the folder that build.sh has filled must be given');
 process.exitCode = await run(resolve(folder), focus);

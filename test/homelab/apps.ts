@@ -9,6 +9,8 @@ export interface App {
   readonly name: string;
   /** Programs of `programs.txt` that it runs, with their custom kinds; it is skipped where they could not be built. */
   readonly programs?: readonly string[];
+  /** Programs of `packaged.ts` that it runs. Its manifest is then in `apps/real/`. */
+  readonly packaged?: readonly string[];
   /** What this machine must have; a text says what it lacks. */
   readonly lacks?: () => string | undefined;
   /** It empties boards or takes the others' addresses: it waits until they are through. */
@@ -22,7 +24,7 @@ const hasNfs = (): string | undefined =>
 
 const apply = (home: Home, manifest: object): Promise<string> => home.kubectl('apply -f -', JSON.stringify(manifest));
 
-function expect(isSo: boolean, what: string): void {
+export function expect(isSo: boolean, what: string): void {
   if (!isSo) throw new Error(what);
 }
 
@@ -458,6 +460,6 @@ function web(name: string, ingress: string, host: string, namespace = name): App
 }
 
 /** An app's manifest, as text. */
-export function manifestOf({ name }: App): string {
-  return readFileSync(join(import.meta.dirname, 'apps', `${name}.yaml`), 'utf8');
+export function manifestOf({ name, packaged }: App): string {
+  return readFileSync(join(import.meta.dirname, packaged === undefined ? 'apps' : 'apps/real', `${name}.yaml`), 'utf8');
 }

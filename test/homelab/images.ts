@@ -53,7 +53,7 @@ export async function programImage(name: string, program: string, tree: string, 
   return archive([{ name: `docker.io/library/${name}:1`, layer: await layerOf(root), entrypoint: [name] }]);
 }
 
-function archive(images: readonly Omit<Image, 'architecture'>[]): Buffer {
+export function archive(images: readonly Omit<Image, 'architecture'>[]): Buffer {
   const architecture = debianArchitecture(process.arch);
   return ociArchive(images.map((image) => ({ ...image, architecture })));
 }
@@ -65,13 +65,13 @@ async function libraries(tree: string, programs: readonly string[]): Promise<Set
 }
 
 /** Copies one file to its place, links followed; the tree's /lib is /usr/lib. */
-async function copyInto(root: string, tree: string, file: string): Promise<void> {
+export async function copyInto(root: string, tree: string, file: string): Promise<void> {
   const place = join(root, file.replace(/^\/(bin|lib|lib64|sbin)\//, '/usr/$1/'));
   await mkdir(dirname(place), { recursive: true });
   await exec(['cp', '-L', join(tree, file), place]);
 }
 
-async function layerOf(root: string): Promise<Buffer> {
+export async function layerOf(root: string): Promise<Buffer> {
   const file = `${root}.tar`;
   await exec(['tar', '--owner=0', '--group=0', '-cf', file, '-C', root, '.'], { timeoutMs: 120_000 });
   const layer = await readFile(file);

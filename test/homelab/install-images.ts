@@ -6,6 +6,7 @@ import { readState } from '../../src/rack/rack-state.ts';
 import type { Rack } from '../rack/harness.ts';
 import type { App } from './apps.ts';
 import { PLAYER, playerImage, programImage } from './images.ts';
+import { packagedImage } from './packaged.ts';
 
 /**
  * Brings the images that the apps name to every board that lacks them.
@@ -15,8 +16,15 @@ import { PLAYER, playerImage, programImage } from './images.ts';
 export async function installImages(rack: Rack, folder: string, apps: readonly App[]): Promise<void> {
   await mkdir(folder, { recursive: true });
   const tree = await treeOf(rack);
-  await install(rack, PLAYER, () => playerImage(tree, folder));
+  if (apps.some(({ packaged }) => packaged === undefined)) await install(rack, PLAYER, () => playerImage(tree, folder));
   for (const name of new Set(apps.flatMap(({ programs = [] }) => programs))) await installProgram(rack, folder, name);
+  for (const name of new Set(apps.flatMap(({ packaged = [] }) => packaged)))
+    await install(
+      rack,
+      `docker.io/library/${name}:1`,
+      () => packagedImage(name, tree, folder),
+      name !== 'node-exporter',
+    );
 }
 
 /** Brings one program's image to every board that lacks it, if the program is there. */
@@ -31,9 +39,10 @@ async function treeOf({ paths }: Rack): Promise<string> {
   return join(paths.bases, (await readState(paths))?.base ?? '');
 }
 
-async function install(rack: Rack, name: string, make: () => Promise<Buffer>): Promise<void> {
+async function install(rack: Rack, name: string, make: () => Promise<Buffer>, isForWorkers = false): Promise<void> {
+  const workers = rack.layout.boards.filter(({ role }) => role === 'worker');
   const boards = await Promise.all(
-    rack.layout.boards.map(async (board) => {
+    (isForWorkers && workers.length > 0 ? workers : rack.layout.boards).map(async (board) => {
       const images = await rack.exec(board.name, ['ctr', '-n', 'k8s.io', 'images', 'ls', '-q']);
       return images.split('\n').includes(name) ? [] : [board.name];
     }),

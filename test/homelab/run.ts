@@ -9,11 +9,13 @@
 import { join } from 'node:path';
 import { exec, execAny } from '../../src/host/exec.ts';
 import { openRack } from '../rack/harness.ts';
-import { APPS } from './apps.ts';
+import { APPS as PLAYED } from './apps.ts';
 import { Home } from './home.ts';
 import { installImages } from './install-images.ts';
+import { PROGRAMS, REAL_APPS } from './real-apps.ts';
 import { type Outcome, tryApps } from './try-app.ts';
 
+const APPS = [...REAL_APPS, ...PLAYED.filter(({ name }) => !REAL_APPS.some((real) => real.name === name))];
 const words = process.argv.slice(2);
 const options = { pullsPlugs: words.includes('--plugs'), keeps: words.includes('--keep') };
 const names = words.filter((word) => !word.startsWith('--'));
@@ -24,15 +26,14 @@ const wanted = APPS.filter(({ name }) => names.length === 0 || names.includes(na
 
 const controller = new AbortController();
 process.once('SIGINT', () => controller.abort());
-const programs = join(import.meta.dirname, '../../node_modules/.cache/homelab');
 const needed = wanted.flatMap((app) => app.programs ?? []);
 if (needed.length > 0) await buildPrograms();
 
 const rack = await openRack('cluster', controller.signal);
-await installImages(rack, programs, wanted);
+await installImages(rack, PROGRAMS, wanted);
 const home = new Home(rack, controller.signal);
 
-const outcomes = await tryApps(home, wanted, programs, options, ({ app, result, why, tookMs }) => {
+const outcomes = await tryApps(home, wanted, PROGRAMS, options, ({ app, result, why, tookMs }) => {
   const seconds = `${Math.round(tookMs / 1000)} s`;
   process.stdout.write(`${result.padEnd(4)} ${app.padEnd(26)} ${seconds.padStart(6)}  ${why}\n`);
 });
@@ -49,7 +50,7 @@ for (const [kind, isReal] of [
 process.exitCode = outcomes.some(({ result }) => result === 'not') ? 1 : 0;
 
 function runsOwnProgram(name: string): boolean {
-  return APPS.some((app) => app.name === name && app.programs !== undefined);
+  return APPS.some((app) => app.name === name && (app.programs ?? app.packaged) !== undefined);
 }
 
 async function buildPrograms(): Promise<void> {
@@ -58,7 +59,7 @@ async function buildPrograms(): Promise<void> {
     process.stdout.write('no Go here: apps whose own program is not there yet are skipped\n');
     return;
   }
-  const { stdout } = await exec(['sh', join(import.meta.dirname, 'build.sh'), programs, ...needed], {
+  const { stdout } = await exec(['sh', join(import.meta.dirname, 'build.sh'), PROGRAMS, ...needed], {
     timeoutMs: 3_600_000,
   });
   process.stdout.write(stdout);

@@ -76,7 +76,10 @@ export function defaultStatefulSet(statefulSet: StatefulSet): void {
   // One that names its type gets no partition: a later change to OnDelete would be refused for it.
   if (!strategy.type) strategy.rollingUpdate ??= {};
   strategy.type ||= 'RollingUpdate';
-  if (strategy.type === 'RollingUpdate' && strategy.rollingUpdate !== undefined) strategy.rollingUpdate.partition ??= 0;
+  if (strategy.type === 'RollingUpdate' && strategy.rollingUpdate !== undefined) {
+    strategy.rollingUpdate.partition ??= 0;
+    strategy.rollingUpdate.maxUnavailable ??= 1;
+  }
   spec.persistentVolumeClaimRetentionPolicy ??= {};
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= 'Retain';
   spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= 'Retain';

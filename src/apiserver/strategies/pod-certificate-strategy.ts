@@ -33,7 +33,7 @@ export const podCertificateStrategy: Strategy = {
 
 function validateKey({ spec }: PodCertificateRequest): FieldError[] {
   const at = 'spec.stubPKCS10Request';
-  const bytes = Buffer.from(spec.stubPKCS10Request, 'base64');
+  const bytes = Buffer.from(spec.stubPKCS10Request || '', 'base64');
   if (bytes.length === 0) return [invalidWhole('spec', 'stubPKCS10Request must be set')];
   if (bytes.length > REQUEST_BYTES_MAX) return [tooLong(at, REQUEST_BYTES_MAX)];
   const request = readKeyRequest(bytes);

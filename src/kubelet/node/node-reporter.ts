@@ -126,9 +126,10 @@ export class NodeReporter {
     // A merge keeps what is not said to be gone.
     const gone = Object.keys(before?.allocatable ?? {}).filter((name) => !(name in allocatable));
     // Addresses merge by type: two of one type would be taken for one, so the list is replaced.
-    const addresses = ownsAddresses ? [...(status.addresses ?? []), { $patch: 'replace' }] : undefined;
+    const { addresses: own = [], ...rest } = status;
+    const addresses = ownsAddresses ? { addresses: [...own, { $patch: 'replace' }] } : {};
     const left = { ...allocatable, ...Object.fromEntries(gone.map((name) => [name, null])) };
-    const body = { status: { ...status, addresses, allocatable: left } };
+    const body = { status: { ...rest, ...addresses, allocatable: left } };
     const key = { namespace: '', name: nodeName };
     this.#node = await client.patch(nodes, key, { type: 'strategic', body }, { subresource: 'status', signal });
   }

@@ -119,10 +119,14 @@ export class PodCgroups {
   }
 
   async #ensure(path: readonly string[], limits: PodLimits): Promise<void> {
-    const { driver, version } = this.#options;
+    const { driver, version, slices } = this.#options;
     try {
-      if (driver === 'systemd') await this.#ensureSlice(sliceOf(path), limits);
-      else await (version === 1 ? this.#ensureV1(path, limits) : this.#ensureV2(path, limits));
+      if (driver === 'cgroupfs') await (version === 1 ? this.#ensureV1(path, limits) : this.#ensureV2(path, limits));
+      else if (slices !== undefined) {
+        await this.#ensureSlice(sliceOf(path), limits);
+        // systemd need not manage the controllers of cgroup v1: like runc, we write those as well.
+        if (version === 1) await this.#ensureV1(path, limits);
+      }
     } catch (error) {
       this.#options.log.debug('a cgroup cannot be made', { path: path.join('/'), error });
     }
@@ -140,7 +144,7 @@ export class PodCgroups {
   }
 
   async #ensureV1(path: readonly string[], limits: PodLimits): Promise<void> {
-    for (const folder of this.#folders(path)) {
+    for (const folder of this.#v1Folders(path)) {
       await mkdir(folder, { recursive: true });
       const controller = folder.slice(this.#options.mount.length + 1).split('/')[0];
       if (controller === 'cpu') {
@@ -170,11 +174,10 @@ export class PodCgroups {
     if (limits.memoryBytes > 0) await write(folder, 'memory.max', limits.memoryBytes);
   }
 
-  #folders(path: readonly string[]): readonly string[] {
-    const { version, mount, root } = this.#options;
-    if (version === 2) return [join(mount, root, ...path)];
+  #v1Folders(path: readonly string[]): readonly string[] {
+    const { mount, root, driver } = this.#options;
     const there = V1_CONTROLLERS.filter((controller) => existsSync(join(mount, controller)));
-    return there.map((controller) => join(mount, controller, root, ...path));
+    return there.map((controller) => join(mount, controller, cgroupParent(path, driver, root)));
   }
 
   /** Also removes groups that the runtime made: it uses every hierarchy, systemd's too, and removes only its containers' groups. */
