@@ -109,19 +109,23 @@ function removeCondemned(
   return false;
 }
 
-/** Deletes pods of other revisions, the last first, as far as partition and maxUnavailable allow. */
+/**
+ * Deletes pods of other revisions, the last first, as far as partition and maxUnavailable allow. Under the policy Parallel,
+ * an old pod that serves nobody goes regardless: else a bad revision could not be taken back.
+ */
 function rollOut(state: StatefulSetState, replicas: Replicas, plan: Plan): void {
-  const { partition = 0, maxUnavailable } = state.set.spec?.updateStrategy?.rollingUpdate ?? {};
-  let free = maxUnavailable === undefined ? 1 : unavailableMax(maxUnavailable, replicas.length);
+  const { podManagementPolicy, updateStrategy } = state.set.spec ?? {};
+  const { partition = 0, maxUnavailable = 1 } = updateStrategy?.rollingUpdate ?? {};
   const isBroken = (pod: Pod | undefined): boolean => pod === undefined || !isAvailable(state, pod);
   const isOld = (pod: Pod): boolean => pod.metadata?.labels?.[REVISION_LABEL] !== state.update.metadata?.name;
-  if (maxUnavailable !== undefined) free -= replicas.filter(isBroken).length;
+  let free = unavailableMax(maxUnavailable, replicas.length) - replicas.filter(isBroken).length;
   for (const pod of replicas.slice(partition).toReversed()) {
-    if (free <= 0) return;
-    if (pod !== undefined && isOld(pod) && !isDeleting(pod) && !plan.delete.includes(pod)) {
+    if (pod === undefined || !isOld(pod) || isDeleting(pod) || plan.delete.includes(pod)) continue;
+    if (podManagementPolicy === 'Parallel' && isBroken(pod)) plan.delete.push(pod);
+    else if (free > 0) {
       plan.delete.push(pod);
       free -= 1;
-    } else if (maxUnavailable === undefined && isBroken(pod)) return;
+    }
   }
 }
 

@@ -129,3 +129,22 @@ void t.test('pods that fail at once are replaced ever later', async (t) => {
   }
   t.ok(seen.size >= 5 && seen.size <= 9, `${seen.size} pods in two minutes`);
 });
+
+void t.test('under the policy Parallel a revision that never gets ready can be taken back', async (t) => {
+  const cluster = startCluster(t, [createStatefulSetController]);
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 0, maxUnavailable: 1 } } as const;
+  await cluster.client.create(statefulSets, statefulSet({ podManagementPolicy: 'Parallel', updateStrategy }));
+  await untilDone(cluster);
+  const rollTo = async (image: string): Promise<readonly string[]> => {
+    const body = { spec: { template: statefulSet({}, image).spec?.template } };
+    await cluster.client.patch(statefulSets, KEY, { type: 'merge', body });
+    await cluster.settle();
+    for (const { metadata: { name = '', deletionTimestamp } = {} } of (await cluster.client.list(pods)).items)
+      if (deletionTimestamp !== undefined)
+        await cluster.client.delete(pods, { namespace: 'ns', name }, { gracePeriodSeconds: 0 });
+    await cluster.settle();
+    return podsOf(cluster);
+  };
+  t.same(await rollTo('bad'), ['web-0 one', 'web-1 one', 'web-2 bad']);
+  t.same(await rollTo('one'), ['web-0 one', 'web-1 one', 'web-2 one']);
+});
