@@ -24,7 +24,7 @@ type Content = Omit<Image, 'name' | 'architecture' | 'layer'> & Partial<Pick<Ima
 
 /** By image name: what it starts, and what only it has. Names and tags are those of Kubernetes 1.37 (test/utils/image/manifest.go). */
 async function contents(folder: string): Promise<Readonly<Record<string, Content>>> {
-  await fetchDebianPrograms();
+  if (!existsSync(debianBin('trixie'))) await fetchDebianPrograms();
   const program = async (path: string, name: string): Promise<TarEntry> => ({
     name,
     kind: 'file',
@@ -33,6 +33,13 @@ async function contents(folder: string): Promise<Readonly<Record<string, Content
   });
   const data = Buffer.from('{"image": "nautilus.jpg"}');
   return {
+    [`${REGISTRY}/kitten:1.8`]: {
+      layer: [
+        { name: 'data.json', kind: 'file', content: Buffer.from('{"image": "kitten.jpg"}') },
+        { name: 'etc', kind: 'folder' },
+        { name: 'etc/os-release', kind: 'file', content: Buffer.from('NAME="Alpine Linux"\n') },
+      ],
+    },
     [`${REGISTRY}/agnhost:2.66.1`]: { entrypoint: ['/agnhost'], command: ['pause'] },
     [`${REGISTRY}/agnhost:2.55`]: { entrypoint: ['/agnhost'], command: ['pause'] },
     [`${REGISTRY}/busybox:1.37.0-2`]: { command: ['sh'], above: await busybox(program) },

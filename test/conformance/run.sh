@@ -13,15 +13,20 @@ if [ -n "${BEYOND:-}" ]; then
 fi
 
 [ -e "$dir/images.tar" ] || node test/conformance/images.ts "$dir"
-images=registry.k8s.io/e2e-test-images
-for board in $(kubectl --kubeconfig .rack/kubeconfig get nodes -o name); do
-  on() { node src/main.ts rack exec "${board#node/}" -- ctr -n k8s.io images "$@"; }
-  on ls -q | grep -q $images/agnhost:2.66.1 || on import - <"$dir/images.tar" >/dev/null
-  # What a test pulls comes from beside the rack, and no board asks another registry.
-  node src/main.ts rack exec "${board#node/}" -- sh -c 'mkdir -p /etc/containerd/certs.d/registry.k8s.io
+[ -e "$dir/layout/index.json" ] || { mkdir -p "$dir/layout" && tar -xf "$dir/images.tar" -C "$dir/layout"; }
+nodes() { kubectl --kubeconfig .rack/kubeconfig get nodes -o jsonpath='{.items[*].metadata.name}' "$@"; }
+# Tests pull from a registry beside the rack, and no board asks another.
+for board in $(nodes); do
+  node src/main.ts rack exec "$board" -- sh -c 'mkdir -p /etc/containerd/certs.d/registry.k8s.io
     gateway=$(ip -4 route show default | cut -d " " -f 3)
     printf "server = \"http://%s:5099\"\n[host.\"http://%s:5099\"]\n" "$gateway" "$gateway" >/etc/containerd/certs.d/registry.k8s.io/hosts.toml'
 done
+# Workers get the images beforehand: a first pull would take longer than some tests wait.
+for board in $(nodes -l '!node-role.kubernetes.io/control-plane'); do
+  on() { node src/main.ts rack exec "$board" -- ctr -n k8s.io images "$@"; }
+  on ls -q | grep -q e2e-test-images/agnhost:2.66.1 || on import - <"$dir/images.tar" >/dev/null &
+done
+wait
 
 report=$PWD/.rack/conformance
 mkdir -p "$report"
@@ -29,9 +34,7 @@ mkdir -p "$report"
 address=$(kubectl --kubeconfig .rack/kubeconfig get nodes -l node-role.kubernetes.io/control-plane \
   -o jsonpath='{.items[0].status.addresses[?(@.type=="InternalIP")].address}')
 sed "s|server: https://.*:|server: https://$address:|" .rack/kubeconfig >"$report/kubeconfig"
-mkdir -p "$report/layout"
-node test/conformance/pulled-image.ts | tar -x -C "$report/layout"
-node test/fake/registry-process.ts "$report/layout" 5099 >/dev/null &
+node test/fake/registry-process.ts "$dir/layout" 5099 >/dev/null &
 registry=$!
 trap 'kill $registry' EXIT
 status=0

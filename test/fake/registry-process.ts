@@ -4,13 +4,17 @@ import { join } from 'node:path';
 
 /**
  * A registry: `node registry-process.ts <folder> <port> [user:password]`. The folder is an unpacked OCI
- * image layout; every repository has its first image, whatever the tag (OCI distribution-spec v1.1, pull alone).
+ * image layout; a name that no image there has gets the first one (OCI distribution-spec v1.1, pull alone).
  */
 
 const [folder = '', port = '', credentials] = process.argv.slice(2);
 const wanted = `Basic ${Buffer.from(credentials ?? '').toString('base64')}`;
 const index = JSON.parse(readFileSync(join(folder, 'index.json'), 'utf8')) as {
-  readonly manifests: readonly { readonly digest: string; readonly mediaType: string }[];
+  readonly manifests: readonly {
+    readonly digest: string;
+    readonly mediaType: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  }[];
 };
 
 const server = createServer((request, response) => {
@@ -19,7 +23,11 @@ const server = createServer((request, response) => {
     return;
   }
   const [, kind, reference = ''] = /\/(manifests|blobs)\/([\w.:-]+)(?:\?|$)/.exec(request.url ?? '') ?? [];
-  const manifest = index.manifests.find(({ digest }) => digest === reference) ?? index.manifests[0];
+  const name = `${/^\/v2(\/.*)\/manifests\//.exec(request.url ?? '')?.[1]}:${reference}`;
+  const manifest =
+    index.manifests.find(
+      ({ digest, annotations }) => digest === reference || annotations?.['io.containerd.image.name']?.endsWith(name),
+    ) ?? index.manifests[0];
   const digest = kind === 'manifests' ? (manifest?.digest ?? '') : reference;
   const content = readFileSync(join(folder, 'blobs', digest.replace(':', '/')));
   const type = kind === 'manifests' ? (manifest?.mediaType ?? '') : 'application/octet-stream';

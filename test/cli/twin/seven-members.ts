@@ -1,6 +1,7 @@
 /** Seven store members as processes on loopback, asked by etcdctl: `node test/cli/twin/seven-members.ts`, about a minute. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
@@ -17,7 +18,7 @@ interface Member {
 }
 
 t.setTimeout(280_000);
-await fetchDebianPrograms();
+if (!existsSync(debianBin('trixie'))) await fetchDebianPrograms();
 const cluster = await openTwinCluster();
 t.teardown(cluster.close);
 const members: Member[] = [];
