@@ -22,7 +22,7 @@ interface FileState {
 const GATHER_MS = 2_000;
 /** A file that changes without end is written this often, after BURST writes in a row. */
 const STEADY_MS = 30_000;
-const BURST = 20;
+const BURST = 120;
 const REST_MS = 2 ** 30;
 
 /** Writes files of a SealedFolder only when they have changed, and no more often than a card should bear. */
@@ -86,14 +86,16 @@ export class GatheredWrites {
     const { produce } = file;
     const nowMs = this.#clock.monotonicMs();
     if (produce === undefined || (!isLast && file.spentUntilMs + STEADY_MS > nowMs)) return;
-    file.spentUntilMs = Math.max(file.spentUntilMs, nowMs - BURST * STEADY_MS) + STEADY_MS;
     // Another function from here on: a change during the write is seen as one.
     const content = produce();
     const writing = (): Marked => content;
     file.produce = writing;
     try {
       file.mark ??= ((await this.#folder.read(name)) as Marked | undefined)?.mark;
-      if (file.mark !== content.mark) await this.#folder.write(name, content);
+      if (file.mark !== content.mark) {
+        file.spentUntilMs = Math.max(file.spentUntilMs, nowMs - BURST * STEADY_MS) + STEADY_MS;
+        await this.#folder.write(name, content);
+      }
       file.mark = content.mark;
       if (file.produce === writing) file.produce = undefined;
     } catch (error) {

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { KubeObject, Pod, TokenRequest } from '../api/objects.ts';
 import type { ApiClient, ListScope, Resource, SavedList } from '../client/api-client.ts';
 import { leases, nodes, pods } from '../client/resources.ts';
@@ -76,6 +76,7 @@ export class SavedState {
     const kind = isOwnPods ? OWN_PODS : SAVED_LISTS[plural];
     if (kind === undefined) return undefined;
     const file = sealedName(plural, JSON.stringify(scope));
+    const hashes = new WeakMap<KubeObject, string>();
     return {
       recall: async (signal) => {
         await clock.sleepMs(Math.max(0, this.#startMs + START_PATIENCE_MS - clock.monotonicMs()), signal);
@@ -88,19 +89,20 @@ export class SavedState {
       },
       keep: (all) => {
         const chosen = (): readonly T[] => all().filter((object) => kind.isSaved?.(object) ?? true);
-        this.#files.putLazily(file, () => marked(chosen(), kind));
+        this.#files.putLazily(file, () => marked(chosen(), kind, hashes));
         if (isOwnPods) this.#objects.follow(chosen as () => readonly Pod[]);
       },
     };
   }
 }
 
-function marked(objects: readonly KubeObject[], { essence }: SavedKind): Marked {
-  const hashes = objects.map((object) =>
-    createHash('sha256')
-      .update(JSON.stringify(essence(object)))
-      .digest('base64'),
-  );
-  const mark = createHash('sha256').update(hashes.toSorted().join()).digest('base64');
+/** @param known the hashes of earlier calls: a list is looked at every 2 s while any of its objects changes */
+function marked(objects: readonly KubeObject[], { essence }: SavedKind, known: WeakMap<KubeObject, string>): Marked {
+  const hashes = objects.map((object) => {
+    const own = known.get(object) ?? hash('sha256', JSON.stringify(essence(object)), 'base64');
+    known.set(object, own);
+    return own;
+  });
+  const mark = hash('sha256', hashes.toSorted().join(), 'base64');
   return { mark, value: objects.map(withoutVersion) };
 }

@@ -21,8 +21,8 @@ void t.test(
     const stop = new AbortController();
     const running = files.run(stop.signal);
     const put = (value: number | string): void => files.put('a', { mark: `${value}`, value });
-    for (let second = 0; second < 600; second += 1) {
-      if (second === 300) written.length = 0;
+    for (let second = 0; second < 900; second += 1) {
+      if (second === 600) written.length = 0;
       put(second);
       await clock.advance(1000);
     }
@@ -39,6 +39,24 @@ void t.test(
     t.equal(written.at(-1), 'last');
   },
 );
+
+void t.test('changes that are not worth a write do not hold up one that is', async (t) => {
+  const clock = createFakeClock();
+  const written: unknown[] = [];
+  const write = async (_name: string, { mark }: { mark: string }): Promise<void> => void written.push(mark);
+  const folder = { names: async () => [], read: async () => undefined, write } as unknown as SealedFolder;
+  const files = new GatheredWrites(folder, clock, silentLog);
+  const stop = new AbortController();
+  const running = files.run(stop.signal);
+  for (let second = 0; second < 630; second += 1) {
+    const mark = `${Math.max(0, Math.floor((second - 600) / 10))}`;
+    files.putLazily('pods', () => ({ mark, value: second }));
+    await clock.advance(1000);
+  }
+  t.same(written, ['0', '1', '2']);
+  stop.abort();
+  await running;
+});
 
 void t.test('a sealed file that is torn, changed or under another name reads as missing', async (t) => {
   const root = t.testdir();

@@ -54,8 +54,6 @@ process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort());
 // The rack's own commands go on after an interrupt: they put the plugs back.
 const rack = await openRack('cluster', new AbortController().signal);
 const stage = await openStage(rack, values.short === true || seed !== undefined, stop.signal);
-// A board that has just seen many changes saves the next ones up to 30 s later, and the first day may cut its power.
-await stage.last(30, 0);
 const release = values.slow === true ? holdToAFifth(stage.all) : undefined;
 const isTimed = release === undefined && seed === undefined;
 try {
