@@ -99,6 +99,11 @@ export class PeerWatch {
     return this.#peers.get(board)?.isSilent ?? false;
   }
 
+  /** Whether boards are looked at and none answered its last look. Then the fault may be this board's own. */
+  hearsNobody(): boolean {
+    return this.#peers.size > 0 && this.#peers.values().every(({ hasAnswered, silent }) => !hasAnswered || silent > 0);
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     while (!signal.aborted) {

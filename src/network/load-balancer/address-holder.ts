@@ -10,6 +10,8 @@ export type Claim = 'hold' | 'yield';
 export interface AddressHolderOptions {
   readonly device: string;
   readonly links: NetLinks;
+  /** Asked before each announcement. */
+  readonly mayAnnounce?: (signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -80,7 +82,12 @@ export class AddressHolder {
   }
 
   async #hold(address: string, signal: AbortSignal): Promise<void> {
-    const { device, links, clock, log } = this.#options;
+    const { device, clock, log, mayAnnounce } = this.#options;
+    const links: Pick<NetLinks, 'announce'> = {
+      announce: async (...args) => {
+        if ((await mayAnnounce?.(signal)) !== false) await this.#options.links.announce(...args);
+      },
+    };
     log.info('answering for an address', { address, device });
     await this.#put(address, signal);
     const announcing = announceAddress({ address, device, links, clock, log }, signal);

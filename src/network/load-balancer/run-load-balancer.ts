@@ -14,6 +14,7 @@ import { runTogether } from '../../process/run-together.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import { LIFE_PORT, type PeerWatch } from '../peer-watch.ts';
 import { internalAddress } from '../pod-routes.ts';
+import { hearsNetwork } from './hears-network.ts';
 import { AddressHolder, type Claim } from './address-holder.ts';
 import { addressTable } from './address-table.ts';
 import { candidates, isExcluded, namesOf, planHolders, type OwnNetwork, type PlannedAddress } from './holder-plan.ts';
@@ -78,7 +79,8 @@ class LoadBalancer {
     this.#names = new MulticastNames({ address: options.nodeAddress, clock, log });
     this.#links = links;
     this.#nft = nft;
-    this.#holder = new AddressHolder({ device, links, clock, log });
+    const mayAnnounce = async (signal: AbortSignal) => hearsNetwork(options.peers, links, device, signal);
+    this.#holder = new AddressHolder({ device, links, mayAnnounce, clock, log });
     this.#peers = options.peers;
   }
 
@@ -140,6 +142,9 @@ class LoadBalancer {
     const watched = new Set<string>();
     const claims = new Map<string, Claim>();
     for (const planned of plan) claims.set(planned.address, this.#claimOf(planned, watched));
+    // One more board that answers proves that this one is not deaf.
+    if (watched.values().some((board) => this.#peers.isSilent(board)))
+      for (const board of boards.keys()) if (board !== this.#options.nodeName) watched.add(board);
     this.#peers.follow(new Map(Array.from(watched, (board) => [board, boards.get(board) ?? ''])), PART);
     await this.#holder.claim(claims, signal);
     const held = plan.filter(({ address }) => claims.get(address) === 'hold');
