@@ -45,7 +45,8 @@ export function ociArchive(images: readonly Image[]): Buffer {
   ]);
 }
 
-function manifestOf(image: Image, addBlob: (mediaType: string, content: Buffer) => Descriptor): Descriptor {
+/** Makes the blobs of an image. @returns the descriptor of its manifest */
+export function manifestOf(image: Image, addBlob: (mediaType: string, content: Buffer) => Descriptor): Descriptor {
   const layers = [image.layer, ...(image.above === undefined ? [] : [image.above])].map((layer) =>
     addBlob('layer.v1.tar', Buffer.isBuffer(layer) ? layer : tar(layer)),
   );

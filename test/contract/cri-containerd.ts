@@ -171,7 +171,7 @@ async function killTree(pid: number): Promise<void> {
 }
 
 /** The folders of the test's pods in every controller; the kernel removes them only from the innermost on. */
-async function removeCgroups(cgroupRoot: string): Promise<void> {
+export async function removeCgroups(cgroupRoot: string): Promise<void> {
   const mount = '/sys/fs/cgroup';
   const controllers = (await readdir(mount)).map((name) => join(mount, name, cgroupRoot));
   for (const top of [join(mount, cgroupRoot), ...controllers]) {

@@ -14,7 +14,9 @@
         mode: '0600'
 
     - name: Images are imported
-      ansible.builtin.command: ctr --namespace k8s.io images import /var/lib/containerd/bramble-images.tar
+      # ctr does not flush the files that it unpacks.
+      ansible.builtin.shell: >-
+        ctr --namespace k8s.io images import /var/lib/containerd/bramble-images.tar && sync --file-system /var/lib/containerd
       changed_when: true
 
     - name: Image archive is gone again

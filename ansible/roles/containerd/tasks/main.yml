@@ -11,6 +11,12 @@
     state: directory
     mode: '0755'
 
+- name: A boot removes the files that a power cut may have damaged
+  ansible.builtin.copy:
+    src: after-power-cut.conf
+    dest: /etc/tmpfiles.d/bramble-containerd.conf
+    mode: '0644'
+
 - name: Folders for registry mirrors exist
   ansible.builtin.file:
     path: '/etc/containerd/certs.d/{{ item.key }}'
