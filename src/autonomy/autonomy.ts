@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { conditionOf } from '../api/condition.ts';
 import type { EndpointSlice, Node, Pod, Service } from '../api/objects.ts';
 import type { Witnesses } from '../api/sole-pod.ts';
 import { AdjustedInformer } from '../client/adjusted-informer.ts';
@@ -10,8 +11,9 @@ import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { runTogether } from '../process/run-together.ts';
+import type { BoardLink } from '../wire/board-link.ts';
 import { ApiContact } from './api-contact.ts';
-import { NeighbourLink, type NeighbourLinkOptions } from './neighbour-link.ts';
+import { type Neighbour, NeighbourLink, type NeighbourLinkOptions } from './neighbour-link.ts';
 import { NeighbourReports } from './neighbour-reports.ts';
 import { correctPod, correctSlice, makeReport, type PodReport } from './pod-report.ts';
 import { SavedState } from './saved-state.ts';
@@ -44,6 +46,7 @@ export class Autonomy {
   /** With the addresses and readiness that the boards report. */
   readonly endpointSlices: Informer<EndpointSlice>;
   readonly witnesses: Witnesses;
+  readonly boardLink: BoardLink;
   readonly #options: AutonomyOptions;
   readonly #contact: ApiContact;
   readonly #saved: SavedState;
@@ -80,6 +83,14 @@ export class Autonomy {
       names: () => this.#witnessNames(),
       ask: async (name, uids, isStart) => textsIn(await this.#ask(this.#nodes.lister.get('', name), { uids, isStart })),
       givenUp: () => this.#witness.givenUp(),
+    };
+    this.boardLink = {
+      boards: () =>
+        this.#others()
+          .filter((node) => conditionOf(node, 'Ready')?.status === 'True')
+          .map(({ metadata }) => metadata?.name ?? ''),
+      get: async (name, path, signal) => this.#link.get(neighbourOf(this.#nodes.lister.get('', name)), path, signal),
+      handle: (handler) => void (this.#link.handler = handler),
     };
   }
 
@@ -121,14 +132,16 @@ export class Autonomy {
   async #ask(node: Node | undefined, question: object): Promise<unknown> {
     const name = node?.metadata?.name ?? '';
     if (name === this.#options.nodeName) return this.#answer(name, question);
-    const address = node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-    if (address === undefined) throw new Error(`the address of board "${name}" is not known`);
-    return this.#link.ask({ name, address }, question);
+    return this.#link.ask(neighbourOf(node), question);
+  }
+
+  #others(): readonly Node[] {
+    return this.#nodes.lister.list().filter(({ metadata }) => metadata?.name !== this.#options.nodeName);
   }
 
   /** Control boards first, since they are the ones that a release needs anyway. */
   #witnessNames(): readonly string[] {
-    const others = this.#nodes.lister.list().filter(({ metadata }) => metadata?.name !== this.#options.nodeName);
+    const others = this.#others();
     const named = (isControl: boolean): string[] =>
       others
         .filter(({ metadata }) => (metadata?.labels?.[CONTROL_LABEL] !== undefined) === isControl)
@@ -136,6 +149,13 @@ export class Autonomy {
         .toSorted();
     return [...named(true), ...named(false)].slice(0, WITNESSES_MAX).toSorted();
   }
+}
+
+function neighbourOf(node: Node | undefined): Neighbour {
+  const name = node?.metadata?.name ?? '';
+  const address = node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
+  if (address === undefined) throw new Error(`the address of board "${name}" is not known`);
+  return { name, address };
 }
 
 function witnessFile(dataDir: string): { read(): Promise<string[]>; write(keys: readonly string[]): Promise<void> } {

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Agent } from 'node:https';
+import type { Agent, RequestOptions } from 'node:https';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import { pause } from '../process/pause.ts';
+import type { BoardHandler } from '../wire/board-link.ts';
 import { HttpsAgent, httpsRequest } from '../wire/http.ts';
 import { listenUntilAborted, makeHttpsServer, renewContext, type ServingContext } from '../wire/https-server.ts';
 
@@ -44,6 +45,8 @@ const NODE_PREFIX = 'system:node:';
 
 export class NeighbourLink {
   readonly #options: NeighbourLinkOptions;
+  /** Answers GET requests. */
+  handler: BoardHandler | undefined;
   #agent: { readonly agent: Promise<Agent>; readonly madeMs: number } | undefined;
 
   constructor(options: NeighbourLinkOptions) {
@@ -51,21 +54,32 @@ export class NeighbourLink {
   }
 
   /** @throws Error when the board does not answer in time, or is not the one that was meant */
-  async ask({ name, address }: Neighbour, question: unknown): Promise<unknown> {
-    const request = httpsRequest({
-      host: address,
-      port: this.#options.port ?? NEIGHBOUR_PORT,
-      method: 'POST',
-      agent: await this.#currentAgent(),
-      signal: AbortSignal.timeout(ASK_MS),
-    });
-    request.on('error', () => undefined); // after the response has begun, its body tells of the error
-    request.end(JSON.stringify(question));
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    const answering = boardOf(response.socket as TLSSocket);
+  async ask(neighbour: Neighbour, question: unknown): Promise<unknown> {
+    const options = { method: 'POST', signal: AbortSignal.timeout(ASK_MS) };
+    const response = await this.#send(neighbour, options, JSON.stringify(question));
     const answer = await readJson(response);
-    if (response.statusCode !== 200 || answering !== name) throw new Error(`${name} does not answer at ${address}`);
+    if (response.statusCode !== 200) throw new Error(`${neighbour.name} refuses the question`);
     return answer;
+  }
+
+  /** As BoardLink has it. */
+  async get(neighbour: Neighbour, path: string, signal: AbortSignal): Promise<IncomingMessage> {
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), ASK_MS);
+    const sent = this.#send(neighbour, { path, signal: AbortSignal.any([signal, late.signal]) });
+    return sent.finally(() => clearTimeout(timer));
+  }
+
+  async #send({ name, address }: Neighbour, options: RequestOptions, body?: string): Promise<IncomingMessage> {
+    const { port = NEIGHBOUR_PORT } = this.#options;
+    const request = httpsRequest({ ...options, host: address, port, agent: await this.#currentAgent() });
+    request.on('error', () => undefined); // after the response has begun, its body tells of the error
+    request.on('timeout', () => request.destroy());
+    request.end(body);
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    if (boardOf(response.socket as TLSSocket) === name) return response;
+    response.destroy();
+    throw new Error(`${name} does not answer at ${address}`);
   }
 
   /** Answers other boards until aborted. */
@@ -84,7 +98,7 @@ export class NeighbourLink {
     const { address, port = NEIGHBOUR_PORT, files, clock } = this.#options;
     let context = await this.#read(files.server);
     const server = makeHttpsServer(context, CONNECTIONS_MAX);
-    server.on('request', (request, response) => void respond(answer, request, response));
+    server.on('request', (request, response) => void respond({ answer, handler: this.handler }, request, response));
     const renew = async (): Promise<void> => {
       for (; !signal.aborted; await pause(clock, READ_AGAIN_MS, signal)) {
         try {
@@ -124,13 +138,19 @@ export class NeighbourLink {
   }
 }
 
-async function respond(answer: Answerer, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function respond(
+  { answer, handler }: { readonly answer: Answerer; readonly handler: BoardHandler | undefined },
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const board = boardOf(request.socket as TLSSocket);
   try {
     if (board === undefined) response.writeHead(403, { connection: 'close' }).end('null');
+    else if (request.method === 'GET' && handler !== undefined) await handler(board, request.url ?? '', response);
     else response.end(JSON.stringify(answer(board, await readJson(request))));
   } catch {
-    response.writeHead(400, { connection: 'close' }).end('null');
+    if (response.headersSent) response.destroy();
+    else response.writeHead(400, { connection: 'close' }).end('null');
   }
 }
 

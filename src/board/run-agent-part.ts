@@ -87,6 +87,14 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
     ...defaultParts(channel, log.part('kubelet')),
     services: shared.services,
     witnesses: autonomy.witnesses,
+    nodes: () => shared.nodes.lister.list(),
+    boardLink: config.shareImages ? autonomy.boardLink : undefined,
+    dropLayers: async (stop) =>
+      (await import('../kubelet/image/sharing/content-store.ts')).dropLayers(
+        parts.images,
+        new URL(RUNTIME).pathname,
+        stop,
+      ),
     onView: (view) => autonomy.reportFrom(() => view.pods()),
     guardPod: async (pod, addresses, stop) => policies.guard(pod, addresses, stop),
   };

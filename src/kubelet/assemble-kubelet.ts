@@ -17,6 +17,7 @@ import { DeviceDrivers } from './devices/device-drivers.ts';
 import { PodDevices } from './devices/pod-devices.ts';
 import { GoBackoff } from './go-backoff.ts';
 import { ImagePuller } from './image/image-puller.ts';
+import { fromRegistry, HOSTS_FOLDERS, type PullRoute, throughBoards } from './image/pull-route.ts';
 import { readPullSecrets } from './image/read-pull-secrets.ts';
 import { registryAnswers } from './image/registry-reach.ts';
 import { Kubelet } from './kubelet.ts';
@@ -70,6 +71,7 @@ export interface AssembledKubelet {
   readonly kubelet: Kubelet;
   readonly deps: KubeletDeps;
   readonly reporter: NodeReporter;
+  readonly route: PullRoute;
   /** To be run together with the kubelet. */
   readonly others: readonly Runnable[];
   /** Makes the Node not ready, so that traffic and new pods go elsewhere. */
@@ -148,7 +150,9 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
     kubelet: () => kubelet,
   });
   const lease = makeLease(context, reporter, solePods);
+  const route = makePullRoute(context, reporter);
   const deps: KubeletDeps = makeDeps(context, {
+    route,
     hold: async (pod, signal) => solePods.hold(pod, signal),
     letGo: async (uid) => solePods.letGo(uid),
     health,
@@ -167,7 +171,16 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
   // A file system that nobody watches is not the board's alone: others fill it, and images would go for nothing.
   const tidying = options.evictionHard['imagefs.available'] === undefined ? [] : [imageGarbage];
   const others = [...ownServices, health, devices, reporter, lease, solePods, ...tidying, eviction, volumes, probes];
-  return { kubelet, deps, reporter, others, announceShutdown };
+  return { kubelet, deps, reporter, route, others, announceShutdown };
+}
+
+function makePullRoute({ parts, options }: KubeletContext, reporter: NodeReporter): PullRoute {
+  const { boardLink: link, images, clock, log } = parts;
+  const { client, nodeName, rootDir } = options;
+  if (link === undefined) return fromRegistry;
+  const places = { file: join(rootDir, 'shared-images.json'), hostsFolders: HOSTS_FOLDERS };
+  const node = () => reporter.node;
+  return throughBoards({ ...places, link, images, client, nodeName, node, clock, log: log.part('images') });
 }
 
 function makeLease({ parts, options }: KubeletContext, reporter: NodeReporter, solePods: SolePods): NodeLease {
@@ -196,6 +209,7 @@ interface Later extends Pick<
   'devices' | 'hold' | 'letGo' | 'node' | 'services' | 'servicesSynced' | 'evictions'
 > {
   readonly health: RuntimeHealth;
+  readonly route: PullRoute;
   readonly pods: () => readonly Pod[];
   readonly podByUid: (uid: string) => Pod | undefined;
   /** Why a board that is short of something takes no such pod. */
@@ -212,8 +226,16 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
   const objects = new ObjectCache(client, clock);
   const probeResults = new ProbeResultStore();
   const probeCounts = new ProbeCounts();
-  const fallback = { standby: () => standbyImagesOf(later.node()), registryAnswers };
-  const puller = new ImagePuller({ images, clock, events, ...(options.imageFallback ? { fallback } : {}) });
+  const elsewhere = (image: string): string | undefined =>
+    (parts.boardLink && parts.nodes?.())?.map((node) => standbyImagesOf(node).get(image)).find(Boolean);
+  const fallback = { standby: () => standbyImagesOf(later.node()), elsewhere, registryAnswers };
+  const puller = new ImagePuller({
+    images,
+    clock,
+    events,
+    route: later.route,
+    ...(options.imageFallback ? { fallback } : {}),
+  });
   const deviceDrivers = new DeviceDrivers();
   const volumes = parts.createVolumes({
     deviceDrivers,

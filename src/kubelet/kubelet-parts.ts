@@ -1,4 +1,4 @@
-import type { Pod, Service } from '../api/objects.ts';
+import type { Node, Pod, Service } from '../api/objects.ts';
 import type { Witnesses } from '../api/sole-pod.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { Informer } from '../client/informer.ts';
@@ -6,6 +6,7 @@ import type { Clock } from '../process/clock.ts';
 import type { Images, Runtime } from '../host/cri/cri.ts';
 import type { Log } from '../process/log.ts';
 import type { RestartTimer } from '../host/restart-timer.ts';
+import type { BoardLink } from '../wire/board-link.ts';
 import type { KubeletServerOptions } from './kubelet-options.ts';
 import type { HttpHook, ProbeHost, ProbeRunner } from './probes/prober.ts';
 import type { KubeletView } from './server/kubelet-server.ts';
@@ -32,6 +33,12 @@ export interface KubeletParts {
   readonly isShuttingDown?: () => Promise<boolean>;
   /** Other boards, which keep sole pods running while the API is away. */
   readonly witnesses?: Witnesses;
+  /** Other boards, which have layers of images. Absent: this board shares none. */
+  readonly boardLink?: BoardLink | undefined;
+  /** All Nodes, where the process keeps them. */
+  readonly nodes?: () => readonly Node[];
+  /** Removes the packed layers of all images. @returns the bytes freed */
+  readonly dropLayers?: (signal: AbortSignal) => Promise<number>;
   /** Given the core before it runs. */
   readonly onView?: (view: KubeletView) => void;
   /** Serves port 10250 until aborted. */

@@ -86,12 +86,13 @@ async function withRuntimesDriver(
 function loops(
   parts: KubeletParts,
   options: CompleteKubeletOptions,
-  { kubelet, reporter }: AssembledKubelet,
+  { kubelet, reporter, route }: AssembledKubelet,
 ): readonly Runnable[] {
   const { runtime, clock, log } = parts;
   const { client, containerLogSizeMax: sizeMax, containerLogFilesMax: filesMax, podLogsDir } = options;
   const ahead = {
     images: parts.images,
+    route,
     standby: () => standbyImagesOf(options.pullAhead ? reporter.node : undefined),
     usedShare: async (signal: AbortSignal) => (await imagesUsage(parts, signal)).usedShare,
   };

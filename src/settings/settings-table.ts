@@ -221,8 +221,14 @@ export const SETTINGS = {
     scope: 'board',
     type: is.BOOLEAN,
     default: true,
+    about: "Pulls the images of pods that would move to this board, while the images' disk is less than 70 % full.",
+  },
+  shareImages: {
+    scope: 'board',
+    type: is.BOOLEAN,
+    default: true,
     about:
-      "Pulls the public images of pods that would move to this board, while the images' disk is less than 70 % full.",
+      'Fetches layers from other boards before it asks a registry, and serves its own to them. Private images are pulled ahead only with this on.',
   },
   restartSeconds: {
     scope: 'board',

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,13 +19,14 @@ import {
   secrets,
   serviceAccountTokens,
 } from '../../src/client/resources.ts';
-import { type Authority, createAuthority, issue } from '../../src/pki/pki.ts';
+import { type Authority, createAuthority } from '../../src/pki/pki.ts';
 import { type Clock, systemClock } from '../../src/process/clock.ts';
 import { silentLog as log } from '../../src/process/log.ts';
 import { runTogether } from '../../src/process/run-together.ts';
 import { createFakeApiClient, type FakeApiClient } from '../fake/api-client.ts';
 import { cutClient } from '../fake/cut-client.ts';
 import { freePort } from '../fake/free-port.ts';
+import { nodeIdentity } from './node-identity.ts';
 
 /** Agents with real files and real TLS on loopback, whose time runs twenty times as fast. */
 const SPEED = 20;
@@ -43,24 +44,7 @@ async function until(check: () => boolean | Promise<boolean>): Promise<void> {
 }
 
 async function identity(folder: string, name: string, by: Authority = authority, group = 'system:nodes') {
-  const subject = { commonName: `system:node:${name}`, organizations: [group] };
-  const altNames = [ADDRESSES[name] ?? '127.0.0.1'];
-  const made = await issue({
-    authority: by,
-    subject,
-    usages: ['server', 'client'],
-    altNames,
-    nowMs: Date.now(),
-    lifetimeMs: 3_600_000,
-  });
-  const [pair, ca] = [{ cert: join(folder, 'crt'), key: join(folder, 'key') }, join(folder, 'ca')];
-  await mkdir(folder, { recursive: true });
-  await Promise.all([
-    writeFile(pair.cert, made.certPem),
-    writeFile(pair.key, made.keyPem),
-    writeFile(ca, authority.certPem),
-  ]);
-  return { ca, client: pair, server: pair };
+  return nodeIdentity(folder, { name, address: ADDRESSES[name] ?? '127.0.0.1', trusted: authority, by, group });
 }
 
 function podOf(name: string, nodeName: string, spec: Partial<Pod['spec']> = {}): Pod {

@@ -77,7 +77,9 @@ export class CutBoard {
     const dns = { clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local', resolvConf: '/dev/null' };
     const own = { nodeName: NODE, nodeIps: ['192.0.2.7'], staticPodDir: join(FOLDER, 'manifests'), evictionHard: {} };
     const stop = new AbortController();
-    const ended = runKubeletWith(parts, { ...own, ...dns, client, server, cgroupRoot }, stop.signal).catch(() => undefined);
+    const ended = runKubeletWith(parts, { ...own, ...dns, client, server, cgroupRoot }, stop.signal).catch(
+      () => undefined,
+    );
     this.#kubelet = { stop, ended };
     return parts;
   }
@@ -94,7 +96,11 @@ export class CutBoard {
   }
 
   async #startContainerd(): Promise<BoardContainerd> {
-    this.#containerd = await startBoardContainerd({ root: '/var/lib/containerd', folder: FOLDER, bin: this.#options.bin });
+    this.#containerd = await startBoardContainerd({
+      root: '/var/lib/containerd',
+      folder: FOLDER,
+      bin: this.#options.bin,
+    });
     return this.#containerd;
   }
 }

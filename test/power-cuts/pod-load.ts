@@ -76,7 +76,8 @@ export class PodLoad {
 
   /** Deletes all pods. @throws Error unless the runtime lets go of them */
   async end(runtime: Runtime, signal: AbortSignal): Promise<void> {
-    for (const name of this.#names.splice(0)) await this.client.delete(pods, { namespace: 'default', name }, { gracePeriodSeconds: 0 });
+    for (const name of this.#names.splice(0))
+      await this.client.delete(pods, { namespace: 'default', name }, { gracePeriodSeconds: 0 });
     await until('all sandboxes are gone', async () => (await runtime.listSandboxes(signal)).length === 0, 150_000);
   }
 

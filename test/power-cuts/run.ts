@@ -43,7 +43,13 @@ async function play(folder: string): Promise<void> {
   const random = new Random(seed);
   const registry = await new CountingRegistry().listen();
   const [store, load] = [new StoreLoad('/var/lib/bramble/store', random), new PodLoad(registry, random)];
-  const board = new CutBoard({ disk: join(folder, 'card'), seed, bin, cgroupRoot: cgroupOf(folder), client: load.client });
+  const board = new CutBoard({
+    disk: join(folder, 'card'),
+    seed,
+    bin,
+    cgroupRoot: cgroupOf(folder),
+    client: load.client,
+  });
   const { signal } = new AbortController();
   await board.install();
   await board.cut(async () => undefined);

@@ -46,7 +46,10 @@ export class StoreLoad {
       initialClusterToken: 'power-cuts',
       defersRenewals: true,
     };
-    const child = spawn(process.execPath, [join(import.meta.dirname, '../store/store-process.ts'), JSON.stringify(options)]);
+    const child = spawn(process.execPath, [
+      join(import.meta.dirname, '../store/store-process.ts'),
+      JSON.stringify(options),
+    ]);
     const log: string[] = [];
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => log.push(String(chunk)));
     this.#running = { child, ended: once(child, 'exit'), client: new EtcdClient({ endpoints: [CLIENT_URL] }), log };

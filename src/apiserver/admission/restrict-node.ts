@@ -1,4 +1,5 @@
 import type { Node } from '../../api/objects.ts';
+import { STANDBY_BOARDS, STANDBY_IMAGES } from '../../api/standby-images.ts';
 import { forbidden } from '../../api/status.ts';
 import { sameJson } from '../../api/validation/object-meta.ts';
 import type { AdmissionAttributes } from './admission.ts';
@@ -46,6 +47,10 @@ export function restrictNode(attributes: AdmissionAttributes, node: string): voi
     );
   if (subresource === '' && !sameJson(podNetworkOf(requested), podNetworkOf(before)))
     refuse(`node "${node}" is not allowed to set its pod network`);
+  // Other boards start the digests that these name.
+  for (const key of [STANDBY_IMAGES, STANDBY_BOARDS])
+    if (requested.metadata?.annotations?.[key] !== before?.metadata?.annotations?.[key])
+      refuse(`node "${node}" is not allowed to modify the annotation ${key}`);
   if (before === null) return;
   if (!sameJson(requested.spec?.taints, before.spec?.taints)) refuse(`node "${node}" is not allowed to modify taints`);
   if (!sameJson(requested.metadata?.ownerReferences, before.metadata?.ownerReferences))

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../api/objects.ts';
-import { STANDBY_IMAGES, standbyImagesOf } from '../../api/standby-images.ts';
+import { STANDBY_BOARDS, STANDBY_IMAGES, standbyBoardsOf, standbyImagesOf } from '../../api/standby-images.ts';
 import { cachedVolumes } from '../../client/claimed-volumes.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.ts';
 import { pause } from '../../process/pause.ts';
@@ -10,6 +10,9 @@ import { planStandbyImages } from './standby-plan.ts';
 const PERIOD_MS = 60_000;
 /** The plan costs pods times boards. Larger clusters have a registry of their own. */
 const BOARDS_MAX = 50;
+
+/** Null takes an annotation away. */
+const textOf = (value: object | undefined): string | null => (value === undefined ? null : JSON.stringify(value));
 
 /** Tells each board which images to pull ahead, so that a failover needs no Internet. */
 export const createStandbyImagesController: CreateController = ({ informers, client, clock, log }) => {
@@ -23,10 +26,11 @@ export const createStandbyImagesController: CreateController = ({ informers, cli
     const plan = planStandbyImages({ pods: podCache.lister.list(), nodes: all, volumesOf, nowMs: clock.nowMs() });
     for (const node of all) {
       const name = node.metadata?.name ?? '';
-      const wanted = plan.get(name);
-      if (isDeepStrictEqual(wanted ?? {}, Object.fromEntries(standbyImagesOf(node)))) continue;
+      const [images, readers] = [plan.images.get(name), plan.readers.get(name)];
+      const told = [standbyImagesOf(node), standbyBoardsOf(node)].map((map) => Object.fromEntries(map));
+      if (isDeepStrictEqual([images ?? {}, readers ?? {}], told)) continue;
       const body = {
-        metadata: { annotations: { [STANDBY_IMAGES]: wanted === undefined ? null : JSON.stringify(wanted) } },
+        metadata: { annotations: { [STANDBY_IMAGES]: textOf(images), [STANDBY_BOARDS]: textOf(readers) } },
       };
       await client.patch(nodes, { namespace: '', name }, { type: 'merge', body }, { signal });
     }

@@ -8,7 +8,7 @@ import { untoleratedTaint } from '../../api/toleration.ts';
 import { mayRunOn } from '../../api/placement-rules.ts';
 
 /** Boards that keep an image ready for one workload. The scheduler favours them, but need not choose one. */
-const STANDBY_BOARDS = 2;
+const BOARDS_EACH = 2;
 /** Pods that are younger may be a try that is over in a moment. */
 const SETTLED_MS = 120_000;
 /** Keeps a Node's annotation small. */
@@ -23,14 +23,16 @@ interface Cluster {
   readonly nowMs: number;
 }
 
-/** For each board, the images that it should have ready: `name@digest` by full name. The youngest pod's digest counts. */
-export function planStandbyImages({
-  pods,
-  nodes,
-  volumesOf,
-  nowMs,
-}: Cluster): ReadonlyMap<string, Record<string, string>> {
+interface StandbyPlan {
+  /** For each board, the images that it should have ready: `name@digest` by full name. The youngest pod's digest counts. */
+  readonly images: ReadonlyMap<string, Record<string, string>>;
+  /** For each board, the others that may fetch the images of its pods with pull secrets, by `name@digest`. */
+  readonly readers: ReadonlyMap<string, Record<string, readonly string[]>>;
+}
+
+export function planStandbyImages({ pods, nodes, volumesOf, nowMs }: Cluster): StandbyPlan {
   const plan = new Map<string, Record<string, string>>();
+  const readers = new Map<string, Record<string, readonly string[]>>();
   const createdMs = (pod: Pod): number => Date.parse(pod.metadata?.creationTimestamp ?? '');
   const moving = pods.filter((pod) => isReplaced(pod) && !isPodTerminal(pod) && nowMs - createdMs(pod) >= SETTLED_MS);
   for (const pod of moving.toSorted((a, b) => createdMs(a) - createdMs(b))) {
@@ -38,7 +40,13 @@ export function planStandbyImages({
     if (images.length === 0) continue;
     for (const board of standbyBoards(pod, volumesOf(pod), nodes)) {
       const merged = { ...plan.get(board), ...Object.fromEntries(images) };
-      if (Object.keys(merged).length <= IMAGES_MAX) plan.set(board, merged);
+      if (Object.keys(merged).length > IMAGES_MAX) continue;
+      plan.set(board, merged);
+      const { nodeName = '', imagePullSecrets = [] } = pod.spec ?? {};
+      for (const [, reference] of imagePullSecrets.length > 0 ? images : []) {
+        const known = readers.get(nodeName) ?? {};
+        readers.set(nodeName, { ...known, [reference]: [...new Set([...(known[reference] ?? []), board])].toSorted() });
+      }
     }
   }
   // A pod that has just moved, and may still wait for its image, needs what its board was told before.
@@ -49,7 +57,7 @@ export function planStandbyImages({
     const kept = [...standbyImagesOf(node)].filter(([name]) => names.has(name));
     if (kept.length > 0) plan.set(board, { ...Object.fromEntries(kept), ...plan.get(board) });
   }
-  return plan;
+  return { images: plan, readers };
 }
 
 function isReplaced(pod: Pod): boolean {
@@ -61,9 +69,7 @@ function containersOf({ spec }: Pod): readonly Container[] {
 }
 
 function runningImages(pod: Pod): [string, string][] {
-  const { spec, status } = pod;
-  // A board may read the Secrets of its own pods only.
-  if ((spec?.imagePullSecrets ?? []).length > 0) return [];
+  const { status } = pod;
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   return containersOf(pod).flatMap(({ name, image = '', imagePullPolicy }) => {
     const reference = statuses.find((one) => one.name === name)?.imageID;
@@ -86,6 +92,6 @@ function standbyBoards(pod: Pod, volumes: readonly PersistentVolume[], nodes: re
     .filter((node) => node.metadata?.name !== pod.spec?.nodeName && mayRunOn(pod, volumes, node) && isOpen(node))
     .map(({ metadata }) => ({ board: metadata?.name ?? '', rank: weight(metadata?.name ?? '') }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
-    .slice(0, STANDBY_BOARDS)
+    .slice(0, BOARDS_EACH)
     .map(({ board }) => board);
 }

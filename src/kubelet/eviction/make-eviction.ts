@@ -19,9 +19,9 @@ interface Around {
 
 /** What removes images as the file system that they are on fills up. */
 export function makeImageGarbage(parts: KubeletParts, emit: (event: NodeEvent) => void): ImageGarbage {
-  const { runtime, images, clock, log } = parts;
+  const { runtime, images, clock, log, dropLayers } = parts;
   const usage = async (signal: AbortSignal): ReturnType<typeof imagesUsage> => imagesUsage(parts, signal);
-  return new ImageGarbage({ runtime, images, clock, log: log.part('images'), usage, emit });
+  return new ImageGarbage({ runtime, images, clock, log: log.part('images'), usage, dropLayers, emit });
 }
 
 /** How full the images' file system is, 0 to 1, and its size. */

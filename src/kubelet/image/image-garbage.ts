@@ -12,6 +12,8 @@ interface ImageGarbageOptions {
   readonly log: Log;
   /** Share of the images' file system in use, 0 to 1. */
   readonly usage: (signal: AbortSignal) => Promise<{ readonly usedShare: number; readonly totalBytes: number }>;
+  /** Removes the packed layers that are kept for other boards. @returns the bytes freed */
+  readonly dropLayers?: ((signal: AbortSignal) => Promise<number>) | undefined;
   /** About the Node. */
   readonly emit: (event: NodeEvent) => void;
 }
@@ -75,7 +77,7 @@ export class ImageGarbage {
     const used = new Set((await runtime.listContainers({}, signal)).map(({ imageRef }) => imageRef));
     const nowMs = clock.monotonicMs();
     this.#note(all, used, nowMs);
-    let freed = 0;
+    let freed = bytes > 0 ? await this.#dropLayers(signal) : 0;
     for (const { id, sizeBytes, repoTags } of removableImages(all, this.#seen, used, nowMs)) {
       if (freed >= bytes) break;
       const image = repoTags[0] ?? id;
@@ -89,6 +91,14 @@ export class ImageGarbage {
       }
     }
     return freed;
+  }
+
+  async #dropLayers(signal: AbortSignal): Promise<number> {
+    const { dropLayers, log } = this.#options;
+    const freed = await dropLayers?.(signal).catch((error: unknown) => {
+      log.warn('packed layers cannot be removed', { error });
+    });
+    return freed ?? 0;
   }
 
   #note(all: readonly RuntimeImage[], used: ReadonlySet<string>, nowMs: number): void {

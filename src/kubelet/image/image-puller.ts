@@ -10,6 +10,7 @@ import { defaultPullPolicy, fullImageName, withDefaultTag } from '../../api/imag
 import type { EventSink } from '../pod-events.ts';
 import { podUid } from '../pod-identity.ts';
 import { pullCredentials } from './pull-credentials.ts';
+import { fromRegistry, type PullRoute } from './pull-route.ts';
 import { isOutOfReach } from './registry-reach.ts';
 import { StartError } from '../container/start-error.ts';
 
@@ -31,10 +32,14 @@ interface PullerOptions {
   readonly images: Images;
   readonly clock: Clock;
   readonly events: EventSink;
+  /** Absent: all layers come from the registry. */
+  readonly route?: PullRoute;
   /** Absent: a container whose registry is out of reach waits for it, as upstream. */
   readonly fallback?: {
     /** The digests that run on other boards, by the images' full names. */
     readonly standby: () => ReadonlyMap<string, string>;
+    /** The digest of an image, by its full name, that any board has pulled ahead. */
+    readonly elsewhere?: (image: string) => string | undefined;
     readonly registryAnswers: (image: string) => Promise<boolean>;
   };
 }
@@ -84,7 +89,8 @@ export class ImagePuller {
     }
     const request = { pod, container, name, secrets, sandbox };
     const known = await this.#lastKnown(request, present, signal);
-    return known === undefined ? this.#pull(request, signal) : this.#pullOrFallBack(request, known, signal);
+    const spare = known ?? this.#options.fallback?.elsewhere?.(fullImageName(name));
+    return spare === undefined ? this.#pull(request, signal) : this.#pullOrFallBack(request, spare, signal);
   }
 
   /** When the back-off of the container's image ends, in ms from now; 0 when it is not held back. */
@@ -119,7 +125,12 @@ export class ImagePuller {
     return ran ?? (elsewhere === undefined ? present : this.#inspect(pod, container, elsewhere, signal));
   }
 
-  async #pullOrFallBack(request: PullRequest, known: RuntimeImage, signal: AbortSignal): Promise<PresentImage> {
+  /** @param spare an image on this board, or the digest of one that other boards have */
+  async #pullOrFallBack(
+    request: PullRequest,
+    spare: RuntimeImage | string,
+    signal: AbortSignal,
+  ): Promise<PresentImage> {
     const { pod, container, name } = request;
     const { clock, fallback } = this.#options;
     const done = new AbortController();
@@ -133,14 +144,29 @@ export class ImagePuller {
       .then(async () => ((await fallback?.registryAnswers(name)) ? pulled : undefined));
     const fresh = await Promise.race([pulled, unreached]).finally(() => done.abort());
     if (fresh !== undefined) return fresh;
+    const known = typeof spare === 'string' ? await this.#fetchFromBoards(request, spare, signal) : spare;
     const message = `The registry of image "${container.image}" is out of reach: using ${known.repoDigests[0] ?? known.id}, which is on this board`;
     this.#emit(pod, container, 'Warning', 'RegistryOutOfReach', message);
     return { ref: known.id, image: known };
   }
 
+  async #fetchFromBoards({ pod, container }: PullRequest, name: string, signal: AbortSignal): Promise<RuntimeImage> {
+    const { images, route = fromRegistry } = this.#options;
+    try {
+      const pull = async (stop: AbortSignal): Promise<string> => images.pull(name, undefined, undefined, stop);
+      const image = await images.status(await route({ name, secrets: [], purpose: 'fallback' }, pull, signal), signal);
+      if (image === undefined) throw new Error('it is gone again');
+      return image;
+    } catch (error) {
+      signal.throwIfAborted();
+      const why = `the registry is out of reach, and no other board gave ${name}: ${errorText(error)}`;
+      throw this.#failed(pod, container, keyOf(pod, container), new Error(why));
+    }
+  }
+
   async #pull(request: PullRequest, signal: AbortSignal): Promise<PresentImage> {
     const { pod, container, name } = request;
-    const { clock, images } = this.#options;
+    const { clock, images, route = fromRegistry } = this.#options;
     const key = keyOf(pod, container);
     const shown = container.image ?? '';
     if (this.#backoff.isInBackoff(key)) {
@@ -157,7 +183,11 @@ export class ImagePuller {
     try {
       await unlessAborted(turn, signal);
       const beganMs = clock.monotonicMs();
-      const ref = await this.#pullWithCredentials(request, signal);
+      const secrets = request.secrets
+        .filter((secret) => pullCredentials(name, [secret]).length > 0)
+        .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+      const pull = async (stop: AbortSignal): Promise<string> => this.#pullWithCredentials(request, stop);
+      const ref = await route({ name, secrets, purpose: 'pod' }, pull, signal);
       const endMs = clock.monotonicMs();
       const image = await images.status(name, signal);
       this.#backoff.reset(key);

@@ -3,9 +3,11 @@ import { backoffMs } from '../../process/backoff.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { pause } from '../../process/pause.ts';
+import type { PullRoute } from './pull-route.ts';
 
 interface PullAheadOptions {
   readonly images: Images;
+  readonly route: PullRoute;
   /** References by digest, by the names that pods use. */
   readonly standby: () => ReadonlyMap<string, string>;
   /** Share of the images' file system in use, 0 to 1. */
@@ -23,7 +25,7 @@ const RETRY_MAX_MS = 24 * 3_600_000;
 
 /** Pulls the images of pods that would move to this board, one at a time and while there is room, until aborted. */
 export async function runPullAhead(options: PullAheadOptions, signal: AbortSignal): Promise<void> {
-  const { images, standby, usedShare, clock, log } = options;
+  const { images, route, standby, usedShare, clock, log } = options;
   const tried = new Map<string, { readonly count: number; readonly againMs: number }>();
   for (; !signal.aborted; await pause(clock, LOOK_MS, signal)) {
     const wanted = new Set(standby().values());
@@ -38,7 +40,9 @@ export async function runPullAhead(options: PullAheadOptions, signal: AbortSigna
           count: count + 1,
           againMs: clock.monotonicMs() + backoffMs(count + 1, RETRY_MS, RETRY_MAX_MS),
         });
-        await images.pull(reference, undefined, undefined, signal);
+        // Without credentials: a private image comes from the board that runs it.
+        const pull = async (stop: AbortSignal): Promise<string> => images.pull(reference, undefined, undefined, stop);
+        await route({ name: reference, secrets: [], purpose: 'ahead' }, pull, signal);
         log.info('pulled an image ahead of a failover', { image: reference });
       } catch (error) {
         if (!signal.aborted) log.warn('cannot pull an image ahead of a failover', { image: reference, error });

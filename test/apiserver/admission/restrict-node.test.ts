@@ -28,6 +28,9 @@ void t.test('restrictNode() lets a kubelet register and update its own Node, and
   t.doesNotThrow(() => asked(w1({ podCIDR: '10.244.1.0/24' }), w1({ podCIDR: '10.244.1.0/24' })));
   t.throws(() => asked(w1({}, 'w2'), null), /not allowed to modify node "w2"/);
   t.throws(() => asked(null, w1({}), 'DELETE'), /not allowed to delete itself/);
+  const told = { ...w1({}), metadata: { name: 'w1', annotations: { 'bramble/standby-images': '{}' } } };
+  t.throws(() => asked(told, w1({})), /not allowed to modify the annotation/);
+  t.doesNotThrow(() => asked(told, told));
   t.throws(() => asked(w1({}), w1({ taints: [{ key: 'a', effect: 'NoSchedule' }] })), /not allowed to modify taints/);
   t.end();
 });

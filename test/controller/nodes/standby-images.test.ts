@@ -1,5 +1,5 @@
 import t from 'tap';
-import { standbyImagesOf } from '../../../src/api/standby-images.ts';
+import { standbyBoardsOf, standbyImagesOf } from '../../../src/api/standby-images.ts';
 import { nodes, pods } from '../../../src/client/resources.ts';
 import { createStandbyImagesController } from '../../../src/controller/nodes/standby-images.ts';
 import { startCluster } from '../cluster.ts';
@@ -39,11 +39,19 @@ void t.test('boards that a pod could move to are told its image, until the pod i
   await clock.advance(100_000);
   t.same(await told(), [[], [], []], 'not for pods that have just begun');
   await clock.advance(100_000);
-  t.same(await told(), [[], [], [['docker.io/library/site:1', digestOf('site')]]]);
+  t.same(await told(), [[], [], ['site', 'private'].map((name) => [`docker.io/library/${name}:1`, digestOf(name)])]);
+  const readers = async () => (await client.list(nodes)).items.map((node) => [...standbyBoardsOf(node)]);
+  t.same(
+    await readers(),
+    [[], [[digestOf('private'), ['w2']]], []],
+    "the pod's board is told who may fetch a private image",
+  );
   const calls = client.calls.length;
   await clock.advance(600_000);
   t.equal(client.calls.slice(calls).filter(({ verb }) => verb === 'patch').length, 0);
-  await client.delete(pods, { namespace: 'ns', name: 'site' }, { gracePeriodSeconds: 0 });
+  for (const name of ['site', 'private'])
+    await client.delete(pods, { namespace: 'ns', name }, { gracePeriodSeconds: 0 });
   await clock.advance(60_000);
   t.same(await told(), [[], [], []]);
+  t.same(await readers(), [[], [], []]);
 });

@@ -2,6 +2,7 @@ import t from 'tap';
 import type { Pod } from '../../../src/api/objects.ts';
 import { ImagePuller } from '../../../src/kubelet/image/image-puller.ts';
 import { runPullAhead } from '../../../src/kubelet/image/pull-ahead.ts';
+import { fromRegistry } from '../../../src/kubelet/image/pull-route.ts';
 import { silentLog as log } from '../../../src/process/log.ts';
 import { createFakeClock } from '../../fake/clock.ts';
 import { FakeImages } from '../../fake/cri.ts';
@@ -17,17 +18,23 @@ interface Case {
   /** The runtime's error; without one the pull takes 20 s. */
   readonly error?: string;
   readonly standby?: string;
+  /** The digest that other boards have; `gone` if none gives it. */
+  readonly elsewhere?: string;
   readonly ran?: string;
   readonly answers?: boolean;
 }
 
 /** The name of the image that would start and after how many seconds, or the reason why none does. */
-async function outcome({ present, error, standby, ran, answers = false }: Case): Promise<string> {
+async function outcome({ present, error, standby, elsewhere, ran, answers = false }: Case): Promise<string> {
   const [images, clock] = [new FakeImages(...present), createFakeClock()];
   const { signal } = new AbortController();
-  images.onPull = async () => (error === undefined ? clock.sleepMs(20_000, signal) : Promise.reject(new Error(error)));
+  images.onPull = async (image) => {
+    if (image !== DIGEST)
+      await (error === undefined ? clock.sleepMs(20_000, signal) : Promise.reject(new Error(error)));
+  };
   const fallback = {
     standby: () => new Map(standby === undefined ? [] : [[NAME, standby]]),
+    elsewhere: () => elsewhere,
     registryAnswers: async () => answers,
   };
   const puller = new ImagePuller({ images, clock, events: { emit: () => undefined }, fallback });
@@ -65,6 +72,13 @@ void t.test(
     t.equal(await outcome({ present: [NAME, DIGEST], error: NO_ROUTE, ran: DIGEST }), `${DIGEST} after 0 s`);
     t.equal(await outcome({ present: [DIGEST], error: NO_ROUTE, standby: DIGEST }), `${DIGEST} after 0 s`);
     t.equal(
+      await outcome({ present: [], error: NO_ROUTE, elsewhere: DIGEST }),
+      `${DIGEST} after 0 s`,
+      'from other boards',
+    );
+    t.equal(await outcome({ present: [], error: NO_ROUTE, elsewhere: 'gone' }), 'ErrImagePull');
+    t.equal(await outcome({ present: [], error: '401 Unauthorized', elsewhere: DIGEST }), 'ErrImagePull');
+    t.equal(
       await outcome({ present: [NAME], error: NO_ROUTE, standby: DIGEST }),
       'ErrImagePull',
       'the tag here is older',
@@ -77,7 +91,10 @@ void t.test('a board pulls ahead what it lacks, while it has room, and spares a 
   images.onPull = (image) => (image === 'broken' ? Promise.reject(new Error('401')) : undefined);
   let usedShare = 0.75;
   const standby = () => new Map(['there', 'broken', 'new'].map((name) => [name, name]));
-  const running = runPullAhead({ images, standby, usedShare: async () => usedShare, clock, log }, stop.signal);
+  const running = runPullAhead(
+    { images, route: fromRegistry, standby, usedShare: async () => usedShare, clock, log },
+    stop.signal,
+  );
   await clock.advance(300_000);
   t.same(images.pulls, []);
   usedShare = 0.5;

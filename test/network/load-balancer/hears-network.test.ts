@@ -9,5 +9,10 @@ void t.test('a board that hears no other announces addresses only if its router 
     const links = { routeTable: async () => table, whoHas };
     return hearsNetwork({ hearsNobody: () => isAlone }, links, 'eth0', new AbortController().signal);
   };
-  t.same(await Promise.all([hears(false, ''), hears(true, '192.168.1.1'), hears(true, ''), hears(true, '', '')]), [true, true, false, true]);
+  t.same(await Promise.all([hears(false, ''), hears(true, '192.168.1.1'), hears(true, ''), hears(true, '', '')]), [
+    true,
+    true,
+    false,
+    true,
+  ]);
 });
