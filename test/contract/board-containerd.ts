@@ -14,7 +14,7 @@ export interface BoardContainerd {
   readonly socket: string;
   readonly channel: GrpcChannel;
   /** Ends containerd, its shims and its containers at once. */
-  kill(): Promise<void>;
+  readonly kill: () => Promise<void>;
 }
 
 interface Places {

@@ -71,8 +71,8 @@ export class CutBoard {
     await freeLeftoverAddresses(new Set(), Date.now() + 3_600_000);
     const { channel } = await this.#startContainerd();
     const real = defaultParts(channel, process.env['BRAMBLE_LOG_LEVEL'] ? createLog('kubelet') : silentLog);
-    const { restartTimer, runServer } = testParts(real.runtime, real.images);
-    const parts = { ...real, restartTimer, runServer };
+    const idle = testParts(real.runtime, real.images);
+    const parts = { ...real, restartTimer: idle.restartTimer, runServer: idle.runServer.bind(idle) };
     const server = { address: '127.0.0.1', port: 10_250, certFile: '', keyFile: '', clientCaFile: '' };
     const dns = { clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local', resolvConf: '/dev/null' };
     const own = { nodeName: NODE, nodeIps: ['192.0.2.7'], staticPodDir: join(FOLDER, 'manifests'), evictionHard: {} };

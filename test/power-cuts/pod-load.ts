@@ -44,7 +44,12 @@ export class PodLoad {
     const name = `app-${(this.made += 1)}`;
     const text = randomBytes(3000).toString('hex');
     const data = { text, sums: sums([['/config/text', text]]) };
-    await this.client.create(configMaps, { metadata: { namespace: 'default', name }, data });
+    await this.client.create(configMaps, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace: 'default', name },
+      data,
+    });
     await this.client.create(pods, podOf(name, await this.#push(name)));
     this.#names.push(name);
     for (const old of this.#names.splice(0, Math.max(0, this.#names.length - PODS_MAX))) {
@@ -99,6 +104,8 @@ function podOf(name: string, image: string): Pod {
   // Its flushes commit the file system's journal at odd moments, as a database's do.
   const command = ['sh', '-c', 'while :; do date | tee /scratch/now; sync /scratch/now; usleep 300000; done'];
   return {
+    apiVersion: 'v1',
+    kind: 'Pod',
     metadata: { namespace: 'default', name },
     spec: {
       nodeName: NODE,

@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -74,7 +75,7 @@ async function play(folder: string): Promise<void> {
     } else await sleep(random.below(random.oneIn(2) ? changeMs / 2 : changeMs));
     await board.cut(async () => store.kill());
     await writing;
-    if ((done + 1) % 25 === 0 || done + 1 === cuts)
+    if ((done + 1) % 10 === 0 || done + 1 === cuts)
       console.log(`${done + 1} cuts, ${store.acknowledged} acknowledged writes, ${load.made} images and pods`);
   }
 }
@@ -82,16 +83,17 @@ async function play(folder: string): Promise<void> {
 const inside = process.env[FOLDER];
 if (inside === undefined) {
   const folder = await mkdtemp(join(tmpdir(), 'bramble-power-cuts-'));
-  process.on('SIGINT', () => undefined); // it ends the child, and this process tidies up
   // All mounts and processes end with the namespaces.
   const alone = ['--pdeathsig', 'KILL', 'unshare', '--mount', '--net', '--pid', '--kill-child', '--mount-proc'];
   const env = { ...process.env, [FOLDER]: folder, NODE_COMPILE_CACHE: join(folder, 'code') };
-  const { status } = spawnSync('setpriv', [...alone, ...process.argv], { stdio: 'inherit', env });
+  const child = spawn('setpriv', [...alone, ...process.argv], { stdio: 'inherit', env });
+  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => child.kill('SIGKILL'));
+  const [status] = (await once(child, 'exit')) as [number | null];
+  if (status === null) await sleep(2000); // the kernel is still ending the processes of the namespace
   await removeCgroups(cgroupOf(folder));
   await rm(folder, { recursive: true, force: true });
   process.exit(status ?? 1);
 }
-process.on('SIGINT', () => process.exit(130));
 await play(inside).catch((error: unknown) => {
   console.log(`FAILED: ${(error as Error).message}`);
   process.exit(1);

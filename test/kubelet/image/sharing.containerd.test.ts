@@ -85,7 +85,10 @@ void t.test(
       await mkdir(join(hostsFolders.owners, registry.host), { recursive: true });
       const hosts = `server = "http://${registry.host}"\n[host."http://${registry.host}"]\n  capabilities = ["pull", "resolve"]\n`;
       await writeFile(join(hostsFolders.owners, registry.host, 'hosts.toml'), hosts);
-      const api = { client: { create } as unknown as ApiClient, node: (): Node => ({ metadata: { annotations } }) };
+      const api = {
+        client: { create } as unknown as ApiClient,
+        node: (): Node => ({ apiVersion: 'v1', kind: 'Node', metadata: { annotations } }),
+      };
       const route = throughBoards({
         ...api,
         link,
@@ -149,7 +152,13 @@ void t.test(
     const data = {
       '.dockerconfigjson': btoa(JSON.stringify({ auths: { [registry.host]: { auth: btoa('ada:word') } } })),
     };
-    const secret: Secret = { metadata: { namespace: 'ns', name: 'key' }, type: 'kubernetes.io/dockerconfigjson', data };
+    const secret: Secret = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { namespace: 'ns', name: 'key' },
+      type: 'kubernetes.io/dockerconfigjson',
+      data,
+    };
     readable.add('system:node:w2 ns/key');
     t.equal(await w1.pull(own.name, [secret]), 'pulled');
     t.match(
