@@ -25,8 +25,9 @@ const SERVE = 'echo ok >/www/index.html; exec httpd -f -p 8080 -h /www';
 /** Finds the cache by its name and fetches its page: DNS and the way from pod to pod. */
 const INNER = `#!/bin/sh\nprintf "\\r\\n"\nexec timeout 2 wget -qO- http://cache.${NAMESPACE}.svc.cluster.local./\n`;
 
-function template(
-  app: Workload,
+/** A pod that prefers a board, and runs a script in busybox. */
+export function template(
+  app: string,
   board: string | undefined,
   script: string,
   more: object = {},

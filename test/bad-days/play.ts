@@ -3,7 +3,7 @@ import type { Lease, Pod } from '../../src/api/objects.ts';
 import { isPodActive, isPodReady } from '../../src/api/pod-facts.ts';
 import { type Rack, until } from '../rack/harness.ts';
 import { aliveSince } from '../rack/heartbeats.ts';
-import type { Day, Stage } from './days.ts';
+import type { Day, Stage } from './day.ts';
 import { addressesIn, householdPods, listIn, placesIn, setUp, type Workload, workloadOf } from './household.ts';
 import { type App, APPS, Visitors } from './visitors.ts';
 
@@ -51,7 +51,19 @@ export async function openStage(rack: Rack, isShort: boolean, signal: AbortSigna
 
 /** Plays one day from a household in order until all answers again. */
 export async function playDay(stage: Stage, day: Day, signal: AbortSignal): Promise<Outcome> {
+  const undo = await day.prepare?.(stage);
+  try {
+    return await playPrepared(stage, day, signal);
+  } finally {
+    await undo?.();
+  }
+}
+
+async function playPrepared(stage: Stage, day: Day, signal: AbortSignal): Promise<Outcome> {
   const { rack, visitors } = stage;
+  // The day before may have ended with a boot, and the API may still show the pods as they were.
+  await aliveSince(rack, Date.now(), PATIENCE_SECONDS * 1000, signal);
+  await stage.answering();
   const before = await setUp(rack, signal);
   await Promise.all([stage.answering(), sleep(SAVED_MS)]);
   const leases = await leaseTerms(rack);

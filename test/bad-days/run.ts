@@ -1,7 +1,8 @@
 import { parseArgs } from 'node:util';
 import { openRack, until } from '../rack/harness.ts';
 import { Random } from '../sim/raft/random.ts';
-import { type Day, DAYS } from './days.ts';
+import type { Day } from './day.ts';
+import { DAYS } from './days.ts';
 import { tearDown } from './household.ts';
 import { leftovers } from './leftovers.ts';
 import { lineOf, openStage, playDay } from './play.ts';

@@ -1,0 +1,85 @@
+import {
+  always,
+  type Day,
+  dropping,
+  during,
+  each,
+  EVERYBODY,
+  hasTwoPlaces,
+  spreadAgain,
+  WITHOUT_FIRST,
+} from './day.ts';
+
+export const NETWORK_DAYS: readonly Day[] = [
+  {
+    name: 'cable',
+    story: "a worker's cable is out for 12 s",
+    fits: hasTwoPlaces,
+    bounds: { ...WITHOUT_FIRST, db: 20 },
+    kept: [],
+    untouched: ['db', 'cache', 'job'],
+    play: async (stage) => {
+      await stage.rack.setCable(stage.first, 'down');
+      await stage.last(12);
+      await stage.rack.setCable(stage.first, 'up');
+      await spreadAgain(stage);
+    },
+  },
+  {
+    name: 'switch',
+    story: 'the switch restarts, which takes 30 s',
+    fits: always,
+    bounds: each(36),
+    kept: [],
+    untouched: EVERYBODY,
+    play: async ({ rack, all, last }) => {
+      for (const board of all) await rack.setCable(board, 'down');
+      await last(30, 15);
+    },
+  },
+  {
+    name: 'one-way',
+    story: 'a worker sends but hears nothing for 30 s',
+    fits: hasTwoPlaces,
+    bounds: WITHOUT_FIRST,
+    kept: [],
+    untouched: ['db', 'cache', 'job'],
+    play: async (stage) => during(stage, [stage.first], dropping(''), async () => stage.last(30, 15)),
+  },
+  {
+    name: 'lossy',
+    story: 'a worker loses a fifth of its packets for a minute',
+    fits: hasTwoPlaces,
+    bounds: {},
+    kept: [],
+    untouched: ['db', 'cache', 'job'],
+    keepsLeases: true,
+    play: async (stage) =>
+      during(stage, [stage.first], dropping('numgen random mod 5 == 0'), async () => stage.last(60, 15)),
+  },
+  {
+    name: 'flushed',
+    story: 'another program flushes the packet filter of every board',
+    fits: always,
+    bounds: each(15),
+    kept: [],
+    untouched: EVERYBODY,
+    play: async (stage) => during(stage, stage.all, ['nft flush ruleset', ''], async () => stage.last(5)),
+  },
+  {
+    name: 'loose-cable',
+    story: "a worker's cable comes and goes for 10 minutes",
+    fits: hasTwoPlaces,
+    bounds: { site: 10, ingress: 30, inner: 40, cache: 40 },
+    kept: [],
+    untouched: ['db', 'cache', 'job'],
+    play: async ({ rack, first, last, isShort }) => {
+      for (let round = 0; round < (isShort ? 3 : 20); round += 1) {
+        await rack.setCable(first, 'down');
+        await last(8);
+        await rack.setCable(first, 'up');
+        await last(22, 12);
+      }
+    },
+  },
+];
