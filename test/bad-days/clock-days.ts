@@ -11,7 +11,7 @@ const FOLDER = '/etc/systemd/system/bramble-.service.d';
 const DROP_IN = `[Service]
 Environment=LD_PRELOAD=/usr/local/lib/faketime.so FAKETIME_TIMESTAMP_FILE=/etc/faketime FAKETIME_CACHE_DURATION=1
 Environment=FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_DISABLE_SHM=1 NO_FAKE_STAT=1`;
-const RESTART = 'systemctl daemon-reload; systemctl try-restart bramble-store bramble-server bramble-agent';
+const RESTART = "systemctl daemon-reload; systemctl try-restart 'bramble-store*' 'bramble-server*' 'bramble-agent*'";
 
 const setClock = (seconds: number): string =>
   `echo ${seconds < 0 ? '' : '+'}${seconds} >/etc/faketime.new; mv /etc/faketime.new /etc/faketime`;
@@ -21,11 +21,17 @@ async function withFakeClocks({ rack }: Stage, boards: readonly string[]): Promi
   const tree = await unpackedPackages(['libfaketime']);
   const library = await readFile(join(tree, `usr/lib/${machine}-linux-gnu/faketime/libfaketimeMT.so.1`), 'base64');
   const install = `base64 -d >/usr/local/lib/faketime.so; ${setClock(0)}; mkdir -p ${FOLDER}; echo "$0" >${FOLDER}/clock.conf`;
-  for (const board of boards) await rack.exec(board, ['sh', '-ec', `${install}; ${RESTART}`, DROP_IN], library);
-  return async () => {
+  const undo = async (): Promise<void> => {
     const remove = `rm -r ${FOLDER}; ${RESTART}; rm /etc/faketime /usr/local/lib/faketime.so`;
     for (const board of boards) await rack.tryExec(board, ['sh', '-c', remove]);
   };
+  try {
+    for (const board of boards) await rack.exec(board, ['sh', '-ec', `${install}; ${RESTART}`, DROP_IN], library);
+    return undo;
+  } catch (error) {
+    await undo();
+    throw error;
+  }
 }
 
 /** @throws Error unless the board's Lease shows that its agent lives in the future */

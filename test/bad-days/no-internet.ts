@@ -2,9 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { Pod } from '../../src/api/objects.ts';
 import { isPodReady } from '../../src/api/pod-facts.ts';
-import { debianArchitecture } from '../../src/rack/base-tree.ts';
+import { debianArchitecture, ensureBaseTree } from '../../src/rack/base-tree.ts';
 import { busyboxFiles } from '../../src/rack/rack-images.ts';
-import { debianBin } from '../debian-programs.ts';
 import { CountingRegistry } from '../fake/counting-registry.ts';
 import { type Day, during, hasTwoPlaces, type Stage, WITHOUT_FIRST } from './day.ts';
 import { listIn, NAMESPACE, template } from './household.ts';
@@ -77,7 +76,9 @@ export const NO_INTERNET: Day = {
   untouched: ['cache'],
   play: async (stage) => {
     const { rack, all } = stage;
-    const layer = await busyboxFiles(join(debianBin('trixie'), 'busybox'), AbortSignal.timeout(30_000));
+    const signal = AbortSignal.timeout(60_000);
+    const { dir } = await ensureBaseTree(rack.paths, () => undefined, signal);
+    const layer = await busyboxFiles(join(dir, 'usr/bin/busybox'), signal);
     const registry = await new CountingRegistry().listen(rack.layout.hostAddress);
     const above = [{ name: 'own', kind: 'file', content: randomBytes(1 << 20) }] as const;
     const { name, reference } = registry.push({

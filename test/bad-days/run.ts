@@ -63,8 +63,13 @@ try {
     console.log(`${name.padEnd(13)} needs other boards than this rack has`);
   const days = chosen.filter((day) => day.fits(stage));
   for (const day of seed === undefined || days.length === 0 ? days : drawn(days, new Random(seed))) {
-    const played = await playDay(stage, day, stop.signal);
+    const played = await playDay(stage, day, stop.signal).catch((error: unknown) => String(error));
     if (stop.signal.aborted) break;
+    if (typeof played === 'string') {
+      console.log(`${day.name.padEnd(13)} FAILED: ${played}`);
+      process.exitCode = 1;
+      continue;
+    }
     const outcome = isTimed ? played : { ...played, late: [] };
     console.log(lineOf(day, outcome));
     if (outcome.faults.length + outcome.late.length > 0) process.exitCode = 1;
