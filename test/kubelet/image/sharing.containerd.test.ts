@@ -72,7 +72,8 @@ void t.test(
       ends.push(containerd.kill, async () => serving);
       const link: BoardLink = {
         boards: () => BOARDS.filter((board) => board !== name),
-        get: async (board, path, given) => real.get({ name: board, address: addressOf(board) }, path, given),
+        // Without the caller's short deadline: a busy machine must not make a board count as silent.
+        get: async (board, path) => real.get({ name: board, address: addressOf(board) }, path, signal),
         handle: (handler) => void (real.handler = handler),
       };
       const images = new CriImages(containerd.channel);
@@ -111,10 +112,16 @@ void t.test(
         ).then(() => 'pulled', String);
       const layersOf = async (reference: string) =>
         (await blobsOf(await blobFolder(images, signal), reference)).filter(({ isLayer }) => isLayer);
-      await until('it listens', async () => (await link.get(name, '/', signal)).resume().statusCode === 404, 60_000);
       return { ...containerd, link, images, annotations, hostsFolders, pull, pullAhead, layersOf };
     };
     const [w1, w2, w3] = await Promise.all([start('w1'), start('w2'), start('w3')]);
+    for (const { link } of [w1, w2, w3])
+      for (const board of BOARDS.slice(0, 3))
+        await until(
+          `${board} answers`,
+          async () => (await link.get(board, '/', signal)).resume().statusCode === 404,
+          60_000,
+        );
 
     const layer = () => [{ name: 'data', kind: 'file', content: randomBytes(300_000) }] as const;
     const base = layer();
