@@ -49,10 +49,10 @@ export function copyReportOf(node: Node | undefined, volume: string): CopyReport
 
 /** How the copies of a volume of either class stand, with the time of the last good one. @param node of a `local` one */
 export function copyStateOf(
+  { namespace = '', name = '' }: { readonly namespace?: string; readonly name?: string },
   volume: PersistentVolume | undefined,
   node: Node | undefined,
 ): CopyReport & { readonly time: string | undefined } {
-  const { namespace = '', name = '' } = volume?.spec?.claimRef ?? {};
   const backup = volume && recordOf(volume)?.backup;
   if (backup === undefined)
     return { ...copyReportOf(node, volume?.metadata?.name ?? ''), time: copyTimeOf(node, copiesOf(namespace, name)) };
