@@ -1,5 +1,8 @@
+import { LOCAL_PROVISIONER } from './local-volume.ts';
+import { isMirrored } from './mirror-record.ts';
+import { isDeleting } from './object-facts.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from './objects.ts';
-import { annotationOf, sizeOf } from './persistent-volume.ts';
+import { annotationOf, PROVISIONED_BY, sizeOf } from './persistent-volume.ts';
 import { COPY_ASKED } from './volume-copies.ts';
 
 /** Annotation of a volume: the labels and annotations of its claim as JSON, so that a deleted claim comes back as it was. */
@@ -42,6 +45,35 @@ export function claimOfVolume(volume: PersistentVolume): PersistentVolumeClaim |
     kind: 'PersistentVolumeClaim',
     metadata: { namespace: claimRef.namespace ?? '', name: claimRef.name ?? '', labels, annotations },
     spec: { accessModes, storageClassName, volumeMode, resources: { requests: { storage: sizeOf(volume) } } },
+  };
+}
+
+/** The volume that `bramble claim` has made ahead for a claim of this name, and that no claim has yet. */
+export function volumeAheadOf(
+  volumes: readonly PersistentVolume[],
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): PersistentVolume | undefined {
+  return volumes.find((volume) => {
+    const { claimRef } = volume.spec ?? {};
+    const isReserved = claimRef?.namespace === namespace && claimRef.name === name && !claimRef.uid;
+    const isOurs = annotationOf(volume, PROVISIONED_BY) === LOCAL_PROVISIONER || isMirrored(volume);
+    return isReserved && !isDeleting(volume) && isOurs;
+  });
+}
+
+/** A StatefulSet's new claim; if a volume waits for its name, the claim which that volume remembers, with its class and schedule. */
+export function claimForVolumeAhead(
+  claim: PersistentVolumeClaim,
+  volumes: readonly PersistentVolume[],
+): PersistentVolumeClaim {
+  const { namespace = '', name = '', labels } = claim.metadata ?? {};
+  const volume = volumeAheadOf(volumes, { namespace, name });
+  const { metadata, spec } = (volume && claimOfVolume(volume)) ?? {};
+  if (volume === undefined) return claim;
+  return {
+    ...claim,
+    metadata: { ...claim.metadata, ...metadata, labels: { ...metadata?.labels, ...labels } },
+    spec: { ...spec, volumeName: volume.metadata?.name ?? '' },
   };
 }
 

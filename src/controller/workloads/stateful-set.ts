@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { errorText } from '../../api/error-text.ts';
 import { isDeleting } from '../../api/object-facts.ts';
-import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../api/objects.ts';
+import type { PersistentVolume, PersistentVolumeClaim, Pod, StatefulSet } from '../../api/objects.ts';
+import { claimForVolumeAhead } from '../../api/remembered-claim.ts';
 import { selectorOf } from '../../api/selector.ts';
 import { isReason } from '../../api/status.ts';
 import type { Informer } from '../../client/informer.ts';
-import { persistentVolumeClaims, pods, statefulSets } from '../../client/resources.ts';
+import { persistentVolumeClaims, persistentVolumes, pods, statefulSets } from '../../client/resources.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController } from '../controller.ts';
@@ -58,6 +59,7 @@ export const createStatefulSetController: CreateController = (context) => {
 class StatefulSetSync {
   readonly claims: Informer<PersistentVolumeClaim>;
   readonly history: RevisionHistory<StatefulSet>;
+  readonly #volumes: Informer<PersistentVolume>;
   readonly #context: ControllerContext;
   readonly #owned: OwnedPods<StatefulSet>;
 
@@ -65,6 +67,7 @@ class StatefulSetSync {
     this.#context = context;
     this.#owned = owned;
     this.claims = context.informers.of(persistentVolumeClaims);
+    this.#volumes = context.informers.of(persistentVolumes);
     this.history = new RevisionHistory(context, owned, statefulSets);
   }
 
@@ -159,7 +162,8 @@ class StatefulSetSync {
       if (found !== undefined) continue;
       const about = `Claim ${name} Pod ${podName} in StatefulSet ${set.metadata?.name}`;
       try {
-        const created = await this.#context.client.create(persistentVolumeClaims, claim, { signal });
+        const made = claimForVolumeAhead(claim, this.#volumes.lister.list());
+        const created = await this.#context.client.create(persistentVolumeClaims, made, { signal });
         this.#owned.wrote(set, created, this.claims);
         this.#owned.record(set, 'Normal', 'SuccessfulCreate', `Create ${about} success`);
       } catch (error) {

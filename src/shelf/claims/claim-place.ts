@@ -32,5 +32,12 @@ export function placeOf(
     const isThere = volume !== undefined && isUsableOn(volume, board) && isConditionTrue(one, 'Ready');
     return isThere ? [board] : [];
   });
-  return { volume, home, node, isUp, mirror: record && { record, usable }, backup: copyStateOf(claim.metadata ?? {}, volume, node) };
+  return {
+    volume,
+    home,
+    node,
+    isUp,
+    mirror: record && { record, usable },
+    backup: copyStateOf(claim.metadata ?? {}, volume, node),
+  };
 }

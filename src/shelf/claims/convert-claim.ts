@@ -5,6 +5,7 @@ import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../.
 import { classOfClaim, CONVERTING, requestedSize } from '../../api/persistent-volume.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
 import { parseUnits } from '../../api/quantity.ts';
+import { volumeAheadOf } from '../../api/remembered-claim.ts';
 import { isReason } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, persistentVolumes, storageClasses } from '../../client/resources.ts';
@@ -12,7 +13,7 @@ import { callBoard } from '../call-board.ts';
 import type { Progress } from '../progress.ts';
 import { readClaimPlace } from './claim-list.ts';
 import { whyPodsStay, withPodsStopped } from './claim-pods.ts';
-import { dropVolume, makeVolumeAhead, takeVolume, usersOf, volumeAheadOf } from './volume-ahead.ts';
+import { dropVolume, makeVolumeAhead, takeVolume, usersOf } from './volume-ahead.ts';
 
 interface ConvertOptions {
   readonly namespace: string;

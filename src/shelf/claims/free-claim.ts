@@ -5,7 +5,7 @@ import type { MirrorCopy, MirrorRecord } from '../../api/mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf, requestedSize } from '../../api/persistent-volume.ts';
 import { parseUnits } from '../../api/quantity.ts';
-import { ownMarks } from '../../api/remembered-claim.ts';
+import { ownMarks, volumeAheadOf } from '../../api/remembered-claim.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -13,7 +13,7 @@ import { readMirror } from '../../client/read-mirror.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
 import { listClaimCopies } from './claim-copies.ts';
 import { readClaimPlace } from './claim-list.ts';
-import { deleteClaim, makeVolumeAhead, takeVolume, volumeAheadOf } from './volume-ahead.ts';
+import { deleteClaim, makeVolumeAhead, takeVolume } from './volume-ahead.ts';
 
 interface FreeOptions {
   readonly namespace: string;

@@ -4,6 +4,7 @@ import { copyReportOf } from '../../api/copy-reports.ts';
 import { homeOf, whyNotCopied } from '../../api/local-volume-plan.ts';
 import { isMirrored } from '../../api/mirror-record.ts';
 import type { PersistentVolume } from '../../api/objects.ts';
+import { volumeAheadOf } from '../../api/remembered-claim.ts';
 import { isReason } from '../../api/status.ts';
 import { COPY_FROM } from '../../api/volume-copies.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -15,7 +16,7 @@ import { readClaimPlace } from './claim-list.ts';
 import { whyPodsStay, withPodsStopped } from './claim-pods.ts';
 import { chooseBoard } from './free-claim.ts';
 import { moveMirrored } from './move-mirrored.ts';
-import { dropVolume, makeVolumeAhead, takeVolume, volumeAheadOf } from './volume-ahead.ts';
+import { dropVolume, makeVolumeAhead, takeVolume } from './volume-ahead.ts';
 
 interface MoveOptions {
   readonly namespace: string;

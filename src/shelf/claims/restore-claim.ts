@@ -6,10 +6,11 @@ import { copyBoards, isMirrored } from '../../api/mirror-record.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/objects.ts';
 import { annotationOf } from '../../api/persistent-volume.ts';
+import { volumeAheadOf } from '../../api/remembered-claim.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
 import { type DeletedClaim, listDeleted } from './deleted-claims.ts';
-import { makeVolumeAhead, takeVolume, volumeAheadOf } from './volume-ahead.ts';
+import { makeVolumeAhead, takeVolume } from './volume-ahead.ts';
 
 interface RestoreOptions {
   readonly namespace: string;

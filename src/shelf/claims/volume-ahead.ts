@@ -8,11 +8,9 @@ import {
   parseVolumeDisk,
   type VolumeDisk,
 } from '../../api/local-volume.ts';
-import { isMirrored } from '../../api/mirror-record.ts';
 import { mirroredVolume, volumeWith } from '../../api/mirror-volume-plan.ts';
-import { isDeleting } from '../../api/object-facts.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../api/objects.ts';
-import { annotationOf, claimNamesOf, classOfClaim, PROVISIONED_BY } from '../../api/persistent-volume.ts';
+import { annotationOf, claimNamesOf, classOfClaim, findVolume } from '../../api/persistent-volume.ts';
 import { claimOfVolume } from '../../api/remembered-claim.ts';
 import { ignoring } from '../../api/status.ts';
 import { COPY_ASKED, COPY_FROM } from '../../api/volume-copies.ts';
@@ -113,19 +111,6 @@ export async function dropVolume(client: ApiClient, { metadata }: PersistentVolu
   await client.delete(persistentVolumes, { namespace: '', name: metadata?.name ?? '' }).catch(ignoring('NotFound'));
 }
 
-/** The volume that an interrupted command has made ahead for the claim. */
-export function volumeAheadOf(
-  volumes: readonly PersistentVolume[],
-  { namespace, name }: { readonly namespace: string; readonly name: string },
-): PersistentVolume | undefined {
-  return volumes.find((volume) => {
-    const { claimRef } = volume.spec ?? {};
-    const isReserved = claimRef?.namespace === namespace && claimRef.name === name && !claimRef.uid;
-    const isOurs = annotationOf(volume, PROVISIONED_BY) === LOCAL_PROVISIONER || isMirrored(volume);
-    return isReserved && !isDeleting(volume) && isOurs;
-  });
-}
-
 /**
  * Gives the claim the volume that is reserved for it. A claim of that name with another volume is deleted first, with its pods.
  *
@@ -139,10 +124,18 @@ export async function takeVolume(client: ApiClient, volume: PersistentVolume, si
   const old = await findObject(client, persistentVolumeClaims, { namespace, name });
   if (old?.spec?.volumeName === volumeName) return;
   if (old !== undefined) await deleteClaim(client, old, silentBoard);
-  // A StatefulSet may have been faster.
-  await client
+  const made = await client
     .create(persistentVolumeClaims, { ...claim, spec: { ...claim.spec, volumeName } })
     .catch(ignoring('AlreadyExists'));
+  if (made !== undefined) return;
+  // A StatefulSet or Flux was faster. Its claim gets the volume if that fits, and may lack what the owner had added.
+  const { labels, annotations } = claim.metadata ?? {};
+  const patch = { type: 'merge', body: { metadata: { labels, annotations } } } as const;
+  const other = await client.patch(persistentVolumeClaims, { namespace, name }, patch);
+  if ((other.spec?.volumeName || findVolume(other, [volume])?.metadata?.name) !== volumeName)
+    throw new Error(
+      `somebody made a claim ${name} meanwhile that does not fit its data: that waits in volume ${volumeName}`,
+    );
 }
 
 /** Deletes a claim and the pods that hold it, and waits until it is gone. */

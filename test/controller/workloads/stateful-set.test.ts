@@ -1,7 +1,14 @@
 import t from 'tap';
 import type { Pod, StatefulSet } from '../../../src/api/objects.ts';
-import { controllerRevisions, persistentVolumeClaims, pods, statefulSets } from '../../../src/client/resources.ts';
+import {
+  controllerRevisions,
+  persistentVolumeClaims,
+  persistentVolumes,
+  pods,
+  statefulSets,
+} from '../../../src/client/resources.ts';
 import { createStatefulSetController } from '../../../src/controller/workloads/stateful-set.ts';
+import { volumeOf } from '../../fake/storage-objects.ts';
 import { type FakeCluster, startCluster } from '../cluster.ts';
 
 const KEY = { namespace: 'ns', name: 'web' };
@@ -148,3 +155,26 @@ void t.test('under the policy Parallel a revision that never gets ready can be t
   t.same(await rollTo('bad'), ['web-0 one', 'web-1 one', 'web-2 bad']);
   t.same(await rollTo('one'), ['web-0 one', 'web-1 one', 'web-2 one']);
 });
+
+void t.test(
+  'a StatefulSet makes the claim that a volume of `bramble claim` remembers, in place of its template',
+  async (t) => {
+    const cluster = startCluster(t, [createStatefulSetController]);
+    const { client } = cluster;
+    const annotations = {
+      'pv.kubernetes.io/provisioned-by': 'local.bramble',
+      'bramble/claim': JSON.stringify({ annotations: { 'bramble/copy': 'nightly' } }),
+    };
+    const claimRef = { namespace: 'ns', name: 'data-web-0' };
+    client.seed(persistentVolumes, volumeOf({ name: 'ahead', annotations }, { storageClassName: 'new', claimRef }));
+    await cluster.settle();
+    const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: { storageClassName: 'old' } }] as never;
+    await client.create(statefulSets, statefulSet({ replicas: 1, volumeClaimTemplates }));
+    await cluster.settle();
+    const { metadata, spec } = await client.get(persistentVolumeClaims, 'ns', 'data-web-0');
+    t.same(
+      [spec?.storageClassName, spec?.volumeName, metadata?.annotations, metadata?.labels],
+      ['new', 'ahead', { 'bramble/copy': 'nightly' }, { app: 'web' }],
+    );
+  },
+);
