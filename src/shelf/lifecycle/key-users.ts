@@ -1,6 +1,7 @@
 import type { Secret } from '../../api/objects.ts';
 import { ignoring } from '../../api/status.ts';
 import { type ControlKeys, readControlKeys, writeControlKeys } from '../../bootstrap/authorities.ts';
+import type { BoardFiles } from '../../bootstrap/board-files.ts';
 import type { Rotation } from '../../bootstrap/key-stages.ts';
 import { authenticationConfig, CONTROL_KEYS, controlKeysSecret, ensureTokens } from '../../bootstrap/publish.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -8,7 +9,6 @@ import type { ClientConfig } from '../../client/credentials.ts';
 import { findObject } from '../../client/find-object.ts';
 import { configMaps, secrets } from '../../client/resources.ts';
 import { publicKeyHash } from '../../pki/pki.ts';
-import type { Progress } from '../progress.ts';
 import { cardKeyFolders } from './mend-kubeconfig.ts';
 
 /** All that holds the cluster's keys, or was made with them, beside the boards. */
@@ -53,23 +53,18 @@ export async function renewTokenSecrets(client: ApiClient): Promise<void> {
       .catch(ignoring('NotFound'));
 }
 
-/** Puts the keys and new tokens into this cluster's `bramble-keys`, where there is one, for the next cards. */
-export async function renewCardKeys(
-  {
-    client,
-    config,
-    progress,
-  }: { readonly client: ApiClient; readonly config: ClientConfig; readonly progress: Progress },
-  { old, next }: Rotation,
-  keys: ControlKeys,
-): Promise<void> {
+/** This cluster's `bramble-keys` on the owner's machine, from before the rotation or after. */
+export async function findCardKeys(config: ClientConfig, { old, next }: Rotation): Promise<BoardFiles | undefined> {
   const hashes = [old, next].map(({ cluster }) => publicKeyHash(cluster.certPem));
   for (const files of cardKeyFolders(config)) {
     const there = await readControlKeys(files);
-    if (there === undefined || !hashes.includes(publicKeyHash(there.cluster.certPem))) continue;
-    await writeControlKeys(files, keys);
-    await ensureTokens(client, files, publicKeyHash(keys.cluster.certPem), NEVER);
-    return progress.say(`${files.data} has the new keys and tokens.`);
+    if (there !== undefined && hashes.includes(publicKeyHash(there.cluster.certPem))) return files;
   }
-  progress.say('No folder bramble-keys of this cluster is here. If you flash cards, run this command again beside it.');
+  return undefined;
+}
+
+/** Puts the keys and new tokens there, for the next cards. */
+export async function renewCardKeys(client: ApiClient, files: BoardFiles, keys: ControlKeys): Promise<void> {
+  await writeControlKeys(files, keys);
+  await ensureTokens(client, files, publicKeyHash(keys.cluster.certPem), NEVER);
 }

@@ -95,6 +95,7 @@ function storeLine({ board, members, isReplaced }: RemovalFacts): string {
     );
   const spare = left.length - silent.length - (Math.floor(left.length / 2) + 1);
   const until = isReplaced ? ' until the new board has joined' : '';
+  if (left.length === 1) return `It leaves the store, which then has one member${until}.`;
   return `It leaves the store, which then has ${left.length} members${spare > 0 ? '' : ` and can lose none of them${until}`}.`;
 }
 

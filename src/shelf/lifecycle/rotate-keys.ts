@@ -12,7 +12,7 @@ import type { Progress } from '../progress.ts';
 import type { BoardLink, BoardState, KeyState } from './board-link.ts';
 import { untilState } from './board-power.ts';
 import { answered } from './drain-board.ts';
-import { deleteJoinTokens, publishKeys, renewCardKeys, renewTokenSecrets, tokenSecrets } from './key-users.ts';
+import { deleteJoinTokens, findCardKeys, publishKeys, renewCardKeys, renewTokenSecrets, tokenSecrets } from './key-users.ts';
 import { trustAuthorities } from './mend-kubeconfig.ts';
 import { knowBoards, obstacles } from './rollout.ts';
 
@@ -31,6 +31,7 @@ export interface RotateOptions {
 /** Holds the old and the new keys from the first step to the last, so that an interrupted command goes on with the same ones. */
 const ROTATION = { namespace: 'kube-system', name: 'bramble-key-rotation' } as const;
 const STAGES: readonly Stage[] = ['trust', 'sign', 'retire'];
+const NO_CARD_KEYS = 'No folder bramble-keys of this cluster is here. If you flash cards, run this command beside it.';
 const START_MS = 600_000;
 const TITLES = { trust: 'trusts the new keys', sign: 'uses the new keys', retire: 'refuses the old keys' } as const;
 
@@ -57,7 +58,9 @@ export async function rotateKeys(options: RotateOptions): Promise<void> {
   await progress.stage('boards renew their certificates', async () => {
     for (const link of await options.openBoards()) await untilKeys(link, ({ isRenewed }) => isRenewed, clock);
   });
-  await renewCardKeys(options, rotation, keysAt('sign', rotation));
+  const cards = await findCardKeys(config, rotation);
+  if (cards === undefined) progress.say(NO_CARD_KEYS);
+  else await renewCardKeys(client, cards, keysAt('sign', rotation));
 }
 
 /** Ends the trust in the keys before the last rotation. */
@@ -77,11 +80,13 @@ export async function retireKeys(options: RotateOptions): Promise<void> {
   );
   for (const { metadata } of await tokenSecrets(client))
     progress.say(`The Secret ${metadata?.namespace}/${metadata?.name} gets a new token.`);
+  const cards = await findCardKeys(config, rotation);
+  if (cards === undefined) progress.say(NO_CARD_KEYS);
   await options.agree();
   await trustAuthorities(config, rotation.next.cluster, clock.nowMs());
   await renewTokenSecrets(client);
   await reachStage('retire', rotation, options);
-  await renewCardKeys(options, rotation, rotation.next);
+  if (cards !== undefined) await renewCardKeys(client, cards, rotation.next);
   await answered(async () => client.delete(secrets, ROTATION).catch(ignoring('NotFound')), clock);
 }
 

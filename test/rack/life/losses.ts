@@ -42,6 +42,10 @@ export const LOSSES: Scenes = {
   async replace() {
     const [board, sum] = [await homeOfData(), await writeData()];
     for (const name of [board, 'c3']) {
+      if (name === 'c3') {
+        await stop([name]);
+        await until('c3 is missed', async () => !(await readyNodes()).includes(name), WAIT);
+      }
       const replacing = bramble('board', 'replace', name, '--yes');
       await Promise.race([
         replacing,
