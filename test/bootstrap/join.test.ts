@@ -9,7 +9,8 @@ import { checkBoardConfig } from '../../src/bootstrap/board-config.ts';
 import { boardFiles, keyPair } from '../../src/bootstrap/board-files.ts';
 import { writeKnownServers } from '../../src/bootstrap/discovery.ts';
 import { runJoin } from '../../src/bootstrap/join.ts';
-import { nextKeysFile } from '../../src/bootstrap/next-keys.ts';
+import { runKubeletCertificates } from '../../src/bootstrap/kubelet-certificates.ts';
+import { nextKeysFile, writeKeyPair } from '../../src/bootstrap/next-keys.ts';
 import { createToken, formatToken } from '../../src/bootstrap/token.ts';
 import { certificateSigningRequests } from '../../src/client/resources.ts';
 import { writeFileAtomic } from '../../src/host/file.ts';
@@ -91,3 +92,18 @@ void t.test(
     t.same(await Promise.all(paths.map(async (path) => readFile(path, 'utf8'))), [caPem, dead.certPem, dead.keyPem]);
   },
 );
+
+void t.test('an agent asks for no serving certificate before its client has dropped the dead identity', async (t) => {
+  const [files, keys] = [boardFiles(t.testdir({})), await createControlKeys(Date.now())];
+  const subject = { commonName: 'system:node:w1', organizations: ['system:nodes'] };
+  const past = { nowMs: Date.now() - 3 * DAY_MS, lifetimeMs: DAY_MS };
+  await writeFileAtomic(join(files.pki, 'ca.crt'), keys.cluster.certPem);
+  await writeKeyPair(files, 'kubelet-client', await issue({ authority: keys.cluster, subject, usages: ['client'], ...past }));
+  const [client, stop, asked] = [signingClient(keys), new AbortController(), [] as number[]];
+  const sleepMs = async (): Promise<void> => {
+    if (asked.push((await client.list(certificateSigningRequests)).items.length) === 2) stop.abort();
+  };
+  const clock = { nowMs: () => Date.now(), monotonicMs: () => 0, sleepMs };
+  await runKubeletCertificates({ client, files, nodeName: 'w1', address: '10.0.0.1', clock, log: silentLog }, stop.signal);
+  t.same(asked, [1, 2]);
+});
