@@ -12,20 +12,21 @@ import { printable } from './print.ts';
 export async function keepKubeconfig(config: ClientConfig): Promise<ClientConfig> {
   let kept = config;
   try {
-    if (await seemsMoved(config)) kept = await followCluster(config);
+    if (await seemsMoved(config)) kept = await followCluster(config, false);
     await renewIfDue(kept);
   } catch (error) {
-    say(`The kubeconfig needs mending, but ${errorText(error)}`);
+    say(`Cannot mend the kubeconfig: ${errorText(error)}`);
   }
   return kept;
 }
 
-/** Looks for the cluster, and writes its address into the kubeconfig. */
-export async function followCluster(config: ClientConfig): Promise<ClientConfig> {
+/** Looks for the cluster, and writes its address into the kubeconfig. @param keepsAny also a single board's, in place of the floating one */
+export async function followCluster(config: ClientConfig, keepsAny: boolean): Promise<ClientConfig> {
   const { ca } = await config.load();
   if (ca === undefined) throw new Error("it lacks the cluster's authority, by which the cluster is recognized");
-  const url = await (await import('../shelf/lifecycle/search-cluster.ts')).searchCluster(ca);
+  const { url, isLasting } = await (await import('../shelf/lifecycle/search-cluster.ts')).searchCluster(ca);
   if (url === config.servers[0]) return config;
+  if (!isLasting && !keepsAny) return { ...config, servers: [url] };
   await replaceServer(config, url);
   say(`The cluster has moved from ${config.servers[0]} to ${url}: the kubeconfig says so now.`);
   return { ...config, servers: [url] };
@@ -33,7 +34,8 @@ export async function followCluster(config: ClientConfig): Promise<ClientConfig>
 
 /** Renews the kubeconfig's certificate in the last third of its year. */
 export async function renewIfDue(config: ClientConfig): Promise<void> {
-  if (!(await isCertificateDue(config, Date.now()))) return;
+  // The command itself says what is wrong with a kubeconfig that cannot be read.
+  if (!(await isCertificateDue(config, Date.now()).catch(() => false))) return;
   const boards = async (): Promise<readonly BoardLink[]> => {
     const client = createHttpApiClient({ config, userAgent: userAgent('kubeconfig'), log: silentLog });
     return openBoards(client, config).finally(() => client.close());

@@ -98,12 +98,19 @@ void t.test('an agent asks for no serving certificate before its client has drop
   const subject = { commonName: 'system:node:w1', organizations: ['system:nodes'] };
   const past = { nowMs: Date.now() - 3 * DAY_MS, lifetimeMs: DAY_MS };
   await writeFileAtomic(join(files.pki, 'ca.crt'), keys.cluster.certPem);
-  await writeKeyPair(files, 'kubelet-client', await issue({ authority: keys.cluster, subject, usages: ['client'], ...past }));
+  await writeKeyPair(
+    files,
+    'kubelet-client',
+    await issue({ authority: keys.cluster, subject, usages: ['client'], ...past }),
+  );
   const [client, stop, asked] = [signingClient(keys), new AbortController(), [] as number[]];
   const sleepMs = async (): Promise<void> => {
     if (asked.push((await client.list(certificateSigningRequests)).items.length) === 2) stop.abort();
   };
   const clock = { nowMs: () => Date.now(), monotonicMs: () => 0, sleepMs };
-  await runKubeletCertificates({ client, files, nodeName: 'w1', address: '10.0.0.1', clock, log: silentLog }, stop.signal);
+  await runKubeletCertificates(
+    { client, files, nodeName: 'w1', address: '10.0.0.1', clock, log: silentLog },
+    stop.signal,
+  );
   t.same(asked, [1, 2]);
 });

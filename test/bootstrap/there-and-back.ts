@@ -42,7 +42,12 @@ async function finish(child: ChildProcess): Promise<void> {
 function clientOf(...boards: string[]): HttpApiClient {
   const pki = (name: string): string => join(folder, 'c1/var/lib/bramble/pki', name);
   const servers = boards.map((board) => `https://${addressOf(board)}:6443`);
-  const config = configFromFiles({ servers, caFile: pki('ca.crt'), certFile: pki('admin.crt'), keyFile: pki('admin.key') });
+  const config = configFromFiles({
+    servers,
+    caFile: pki('ca.crt'),
+    certFile: pki('admin.crt'),
+    keyFile: pki('admin.key'),
+  });
   return createHttpApiClient({ config, userAgent: 'there-and-back', log: silentLog });
 }
 
@@ -67,15 +72,25 @@ async function writeSecret(client: HttpApiClient): Promise<number> {
 /** The objects that controllers must leave alone, as one board shows them. It must have every acknowledged write. */
 async function stored(board: string): Promise<string> {
   const [own, names] = [clientOf(board), [...acknowledged]];
-  const found = new Map((await own.list(secrets, { namespace: 'default' })).items.map(({ metadata, data }) => [metadata?.name, data?.['a']]));
-  assert.deepEqual(names.filter((name) => found.get(name) !== btoa('1')), []);
+  const found = new Map(
+    (await own.list(secrets, { namespace: 'default' })).items.map(({ metadata, data }) => [
+      metadata?.name,
+      data?.['a'],
+    ]),
+  );
+  assert.deepEqual(
+    names.filter((name) => found.get(name) !== btoa('1')),
+    [],
+  );
   const lists = [own.list(deployments), own.list(replicaSets), own.list(services, { namespace: 'default' })];
   const all: KubeObject[] = (await Promise.all(lists)).flatMap(({ items }): readonly KubeObject[] => items);
   own.close();
   return all.map(({ metadata }) => `${metadata?.name} ${metadata?.uid} ${metadata?.generation}`).join('\n');
 }
 
-sh('mount -t tmpfs run /run; ip link add switch type bridge mcast_snooping 0; ip address add 10.79.0.1/24 dev switch; ip link set switch up');
+sh(
+  'mount -t tmpfs run /run; ip link add switch type bridge mcast_snooping 0; ip address add 10.79.0.1/24 dev switch; ip link set switch up',
+);
 for (const board of BOARDS) {
   sh(`mkdir -p ${board}/var/lib ${board}/run/bramble; cp -a /etc ${board}/; ip netns add ${board}
     ip link add ${board} master switch up type veth peer eth0 netns ${board}
@@ -90,20 +105,39 @@ for (const board of BOARDS) {
 const client = clientOf(...BOARDS);
 const [metadata, labels] = [{ namespace: 'default', name: 'web' }, { app: 'web' }];
 const template = { metadata: { labels }, spec: { hostNetwork: false, containers: [{ name: 'a', image: 'a' }] } };
-await client.create(deployments, { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: labels }, template } });
-await client.create(services, { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
+await client.create(deployments, {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata,
+  spec: { selector: { matchLabels: labels }, template },
+});
+await client.create(services, {
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata,
+  spec: { selector: labels, ports: [{ port: 80 }] },
+});
 await until('the controllers work', async () => (await client.list(replicaSets)).items.length > 0, WAIT);
 const before = await stored('c1');
 void (async () => {
-  for (;;) await writeSecret(client).catch(() => undefined).then(async () => sleep(1_000));
+  for (;;)
+    await writeSecret(client)
+      .catch(() => undefined)
+      .then(async () => sleep(1_000));
 })();
 
 for (const main of [NEW, OLD]) {
   // Release 0.1.0 cannot read encrypted Secrets.
   if (main === OLD) await finish(run('c1', NEW, 'encryption', 'off'));
   for (const board of BOARDS) await start(board, main);
-  await client.patch(deployments, metadata, { type: 'merge', body: { status: { observedGeneration: 0 } } }, { subresource: 'status' });
-  const isSeen = async (): Promise<boolean> => (await client.get(deployments, 'default', 'web')).status?.observedGeneration === 1;
+  await client.patch(
+    deployments,
+    metadata,
+    { type: 'merge', body: { status: { observedGeneration: 0 } } },
+    { subresource: 'status' },
+  );
+  const isSeen = async (): Promise<boolean> =>
+    (await client.get(deployments, 'default', 'web')).status?.observedGeneration === 1;
   await until('the controllers of this code have seen the Deployment', isSeen, WAIT);
   for (const board of BOARDS) assert.equal(await stored(board), before);
   console.log(`all boards have the same objects, and each of ${acknowledged.length} acknowledged writes`);

@@ -18,10 +18,16 @@ const HOME_ADDRESS = /^(10|192\.168|172\.(1[6-9]|2\d|3[01]))(\.\d+)+$/;
 const RENEWABLE_MS = 300 * 86_400_000;
 
 /** Whether the kubeconfig names a silent address of a home's network, and this machine is in another network now. */
-export async function seemsMoved({ servers: [server = ''] }: ClientConfig): Promise<boolean> {
+export async function seemsMoved(config: ClientConfig): Promise<boolean> {
+  const { hostname } = new URL(config.servers[0] ?? '');
+  return HOME_ADDRESS.test(hostname) && !isInOwnNetwork(hostname) && !(await answersFromAfar(config));
+}
+
+/** Whether the kubeconfig's server takes connections, and is named by anything but a home's address in this machine's network. */
+export async function answersFromAfar({ servers: [server = ''] }: ClientConfig): Promise<boolean> {
   const { hostname, port } = new URL(server);
-  if (!HOME_ADDRESS.test(hostname) || isInOwnNetwork(hostname)) return false;
-  return (await probeTcp(hostname, Number(port || 443), KNOCK_MS)) !== 'answers';
+  if (HOME_ADDRESS.test(hostname) && isInOwnNetwork(hostname)) return false;
+  return (await probeTcp(hostname, Number(port || 443), KNOCK_MS)) === 'answers';
 }
 
 /** Writes another server into the kubeconfig, and leaves all else as it was typed. */

@@ -12,7 +12,14 @@ import type { Progress } from '../progress.ts';
 import type { BoardLink, BoardState, KeyState } from './board-link.ts';
 import { untilState } from './board-power.ts';
 import { answered } from './drain-board.ts';
-import { deleteJoinTokens, findCardKeys, publishKeys, renewCardKeys, renewTokenSecrets, tokenSecrets } from './key-users.ts';
+import {
+  deleteJoinTokens,
+  findCardKeys,
+  publishKeys,
+  renewCardKeys,
+  renewTokenSecrets,
+  tokenSecrets,
+} from './key-users.ts';
 import { trustAuthorities } from './mend-kubeconfig.ts';
 import { knowBoards, obstacles } from './rollout.ts';
 

@@ -5,39 +5,40 @@ import { proveServer } from '../../bootstrap/discovery.ts';
 import { type Announcement, runBrowser } from '../../host/mdns.ts';
 import { publicKeyHash } from '../../pki/pki.ts';
 
-const SEARCH_MS = 6_000;
+/** An API server that has proved by TLS to be the cluster's. */
+interface FoundApi {
+  readonly url: string;
+  /** False for one board's address in a cluster whose floating address does not serve. */
+  readonly isLasting: boolean;
+}
+
+const SEARCH_MS = 9_000;
 const ANSWER_MS = 3_000;
 
-/**
- * Asks this machine's networks by multicast DNS for the cluster of an authority.
- * @returns the URL of its API, proven by TLS: the floating address, or a board's while nobody serves there
- * @throws Error when none is found
- */
-export async function searchCluster(caPem: string): Promise<string> {
+/** Asks this machine's networks by multicast DNS for the cluster of an authority. @throws Error when none is found */
+export async function searchCluster(caPem: string): Promise<FoundApi> {
   const caHash = publicKeyHash(caPem);
-  const { promise, resolve } = Promise.withResolvers<string | undefined>();
   const stop = new AbortController();
+  const timer = setTimeout(() => stop.abort(), SEARCH_MS);
+  let found: FoundApi | undefined;
   let why = 'no control board of this cluster was heard of: is this machine in the same network as the shelf?';
-  const prove = async ({ address, port, txt }: Announcement): Promise<void> => {
-    for (const host of txt['ca'] === caHash ? [txt['api'] ?? '', address].filter(isIpv4) : []) {
-      try {
-        await proveServer(host, port, caHash, ANSWER_MS);
-        return resolve(`https://${host}:${port}`);
-      } catch (error) {
-        why = `${host}: ${errorText(error)}`;
-      }
+  const prove = async (host: string, port: number, isLasting: boolean): Promise<void> => {
+    try {
+      await proveServer(host, port, caHash, ANSWER_MS);
+      if (found?.isLasting !== true) found = { url: `https://${host}:${port}`, isLasting };
+      if (isLasting) stop.abort();
+    } catch (error) {
+      why = `${host}: ${errorText(error)}`;
     }
+  };
+  const onHeard = ({ address, port, txt: { ca, api = address } }: Announcement): void => {
+    if (ca === caHash) for (const host of new Set([api, address].filter(isIpv4))) void prove(host, port, host === api);
   };
   const browsers = Object.values(networkInterfaces())
     .flatMap((all) => all?.find(({ family, internal }) => family === 'IPv4' && !internal) ?? [])
-    .map(async ({ address }) =>
-      runBrowser((heard) => void prove(heard), { address, onError: () => undefined }, stop.signal),
-    );
-  const timer = setTimeout(() => resolve(undefined), SEARCH_MS + ANSWER_MS);
-  const url = await promise;
-  clearTimeout(timer);
-  stop.abort();
+    .map(async ({ address }) => runBrowser(onHeard, { address, onError: () => undefined }, stop.signal));
   await Promise.all(browsers);
-  if (url === undefined) throw new Error(why);
-  return url;
+  clearTimeout(timer);
+  if (found === undefined) throw new Error(why);
+  return found;
 }
