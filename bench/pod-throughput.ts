@@ -8,10 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NetworkPolicy, Node } from '../src/api/objects.ts';
 import { createInformer } from '../src/client/informer.ts';
 import { nodes } from '../src/client/resources.ts';
-import { createIptables } from '../src/host/iptables.ts';
 import { silentLog } from '../src/process/log.ts';
-import { createNetLinks } from '../src/host/net-links.ts';
-import { createVxlan } from '../src/host/net-vxlan.ts';
 import { createNft } from '../src/host/nft.ts';
 import { runPodNetwork } from '../src/network/pod-network.ts';
 import { planPolicies, type PolicyPod } from '../src/network/policy/policy-plan.ts';
@@ -105,15 +102,9 @@ async function startNetwork(folder: string, ...boards: readonly NetworkNamespace
   for (const [i, one] of boards.entries()) {
     const nodeName = 'ab'[i] ?? '';
     client.seed(nodes, board(nodeName, i + 1));
-    const outside = {
-      links: createNetLinks(one.prefix),
-      vxlan: createVxlan(one.prefix),
-      nft: createNft(one.prefix),
-      iptables: createIptables(one.prefix),
-    };
     const cniConfigPath = join(folder, `${nodeName}.conflist`);
     const options = { nodes: informer, nodeName, uplink: 'eth0', clusterCidr: CLUSTER, log: silentLog };
-    void runPodNetwork({ ...options, ...outside, cniConfigPath, onGateway: () => undefined }, signal);
+    void runPodNetwork({ ...options, commandPrefix: one.prefix, cniConfigPath, onGateway: () => undefined }, signal);
   }
   const isThere = (one: NetworkNamespace, i: number): boolean =>
     existsSync(join(folder, `${'ab'[i]}.conflist`)) && one.run('ip route show proto 66').includes('10.244.');
@@ -162,7 +153,7 @@ async function writeRules(on: NetworkNamespace, pods: readonly PolicyPod[]): Pro
     metadata: { namespace: 'home', name: 'wall' },
     spec: { podSelector: {}, ingress: [{ from: [{ podSelector: {} }], ports: [{ port: PORT }] }] },
   };
-  const table = new FragmentTable(policyTable());
+  const table = new FragmentTable(policyTable('ip'));
   const plan = planPolicies({ policies: [policy], pods, namespaces: new Map([['home', {}]]) });
   for (const [owner, fragment] of plan) table.set(owner, fragment);
   await nft.apply(table.replacement(), signal);

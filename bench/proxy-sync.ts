@@ -110,7 +110,7 @@ async function writePolicies(nft: Nft): Promise<void> {
     metadata: { namespace: app, name: 'wall' },
     spec: { podSelector: {}, ingress: [{ from: [{ podSelector: {} }], ports: [{ port: 80 }] }] },
   }));
-  const table = new FragmentTable(policyTable());
+  const table = new FragmentTable(policyTable('ip'));
   const plan = planPolicies({ policies, pods, namespaces: new Map(apps.map((app) => [app, {}])) });
   for (const [owner, fragment] of plan) table.set(owner, fragment);
   await nft.apply(table.replacement(), signal);

@@ -17,7 +17,7 @@ export interface AddressPool {
 /** As many as a home's network holds: more are not looked at for a free one. */
 const ADDRESSES_MAX = 65_536n;
 
-/** Reads `192.168.1.200-192.168.1.219, 192.168.1.240/29, 192.168.1.250`. */
+/** Reads `192.168.1.200-192.168.1.219, 192.168.1.240/29, 192.168.1.250, fd00::200-fd00::219`. */
 export function parsePool(text: string): AddressPool {
   const parts = text
     .split(/[-–]/)
@@ -36,13 +36,18 @@ export function parsePool(text: string): AddressPool {
 }
 
 function parseRange(text: string): AddressRange | undefined {
-  const cidr = parseNetwork(text, 'IPv4');
+  const cidr = parseNetwork(text);
   if (cidr !== undefined) return { family: cidr.family, first: cidr.value, last: cidr.value + addressCount(cidr) - 1n };
   const [from = '', to = from, ...rest] = text.split('-');
   const [first, last] = [parseAddress(from), parseAddress(to)];
-  if (first?.family !== 'IPv4' || last?.family !== first.family || last.value < first.value || rest.length > 0)
+  if (first === undefined || last?.family !== first.family || last.value < first.value || rest.length > 0)
     return undefined;
   return { family: first.family, first: first.value, last: last.value };
+}
+
+/** The pool's ranges of one family. */
+export function poolOfFamily(pool: AddressPool, family: IpFamily): AddressPool {
+  return { ...pool, ranges: pool.ranges.filter((range) => range.family === family) };
 }
 
 /** Whether the pool has the address. */
@@ -64,7 +69,8 @@ export function* poolAddresses({ ranges }: AddressPool, start: bigint): Generato
     for (const { family, first, last } of ranges) {
       const value = first + index;
       if (value <= last) {
-        if (value % 256n !== 0n && value % 256n !== 255n) yield formatAddress({ family, value });
+        const isEdge = family === 'IPv4' ? [0n, 255n].includes(value % 256n) : value % 2n ** 64n === 0n;
+        if (!isEdge) yield formatAddress({ family, value });
         break;
       }
       index -= last - first + 1n;

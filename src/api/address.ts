@@ -39,6 +39,11 @@ export function isIp(text: string): boolean {
   return isIpv4(text) || isIpv6(text);
 }
 
+/** Whether the text is a global or a unique local IPv6 address. */
+export function isUnicastIpv6(text: string): boolean {
+  return holds('2000::/3', text) || holds('fc00::/7', text);
+}
+
 /** Whether the text is an address and a prefix length. */
 export function isCidr(text: string): boolean {
   return parseNetwork(text) !== undefined;

@@ -27,7 +27,7 @@ export function externalIpRefusal(
   if (all.some((range) => holds(range, address)) || ownOfHosts(address) !== undefined)
     return 'it is an address of pods, of Services or of the API';
   const other = services.find(({ metadata, spec, status }) => {
-    if (spec?.clusterIP === address) return true;
+    if (spec?.clusterIP === address || spec?.clusterIPs?.includes(address) === true) return true;
     if (metadata?.namespace === namespace) return false;
     const isOlder = (metadata?.creationTimestamp ?? '') < creationTimestamp;
     return (

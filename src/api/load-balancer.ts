@@ -1,3 +1,4 @@
+import { familyOf } from './address.ts';
 import { conditionOf } from './condition.ts';
 import type { KubeObject, Node, Service } from './objects.ts';
 
@@ -13,6 +14,9 @@ export const INGRESS_CONTROLLER = 'bramble/ingress';
  */
 export const ADDRESS_ASSIGNED = 'bramble/AddressAssigned';
 
+/** The same for its IPv6 address. Releases without IPv6 do not look at it. */
+const IPV6_ASSIGNED = 'bramble/IPv6AddressAssigned';
+
 /** The ConfigMap with the network settings of the cluster. */
 export const NETWORK_SETTINGS = { namespace: 'kube-system', name: 'bramble-network' } as const;
 
@@ -21,15 +25,24 @@ type Condition = NonNullable<NonNullable<Service['status']>['conditions']>[numbe
 /** That condition, for this address. @param time as RFC 3339 */
 export function addressAssigned(address: string, time: string): Condition {
   const message = `boards of this cluster answer for ${address}`;
-  return { type: ADDRESS_ASSIGNED, status: 'True', reason: 'AddressAssigned', message, lastTransitionTime: time };
+  const type = familyOf(address) === 'IPv4' ? ADDRESS_ASSIGNED : IPV6_ASSIGNED;
+  return { type, status: 'True', reason: 'AddressAssigned', message, lastTransitionTime: time };
+}
+
+/** Whether `addressAssigned` made the condition. */
+export function isAssignment({ type }: Condition): boolean {
+  return type === ADDRESS_ASSIGNED || type === IPV6_ASSIGNED;
 }
 
 /** Addresses of the Service that the boards answer for. Whoever writes another one into the status takes the Service over. */
 export function assignedAddresses(service: Service): readonly string[] {
-  const condition = conditionOf(service, ADDRESS_ASSIGNED);
-  if (service.spec?.type !== 'LoadBalancer' || condition?.status !== 'True') return [];
+  if (service.spec?.type !== 'LoadBalancer') return [];
   const addresses = (service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
-  return addresses.filter((address) => condition.message === addressAssigned(address, '').message);
+  return addresses.filter((address) => {
+    const { type, message } = addressAssigned(address, '');
+    const condition = conditionOf(service, type);
+    return condition?.status === 'True' && condition.message === message;
+  });
 }
 
 /** Names under `.local` by which the home finds a Service, separated by commas; its own name unless set. */

@@ -1,32 +1,59 @@
-import { addressCount, formatAddress, holds, type Network, parseNetwork } from './address.ts';
+import {
+  addressCount,
+  formatAddress,
+  formatNetwork,
+  holds,
+  type IpFamily,
+  isCidr,
+  type Network,
+  parseNetwork,
+} from './address.ts';
 import type { ServiceCIDR } from './objects.ts';
 
-/** An IPv4 range that Services get addresses from. */
+/** Of a larger range, only so many addresses are given out by chance. */
+const SIZE_MAX = 2 ** 32;
+
+/** A range that Services get addresses from. */
 export class ServiceRange {
   readonly #network: Network;
   readonly size: number;
 
-  /** @throws RangeError when the text is no IPv4 prefix */
+  /** @throws RangeError when the text is no network */
   constructor(cidr: string) {
-    const parsed = parseNetwork(cidr, 'IPv4');
-    if (parsed === undefined) throw new RangeError(`"${cidr}" is not an IPv4 prefix such as 10.96.0.0/12`);
+    const parsed = parseNetwork(cidr);
+    if (parsed === undefined) throw new RangeError(`"${cidr}" is not a network such as 10.96.0.0/12`);
     this.#network = parsed;
-    this.size = Number(addressCount(parsed));
+    this.size = Math.min(Number(addressCount(parsed)), SIZE_MAX);
   }
 
-  /** Whether a Service may have the address: not the network's own, nor the broadcast address. */
+  get family(): IpFamily {
+    return this.#network.family;
+  }
+
+  get cidr(): string {
+    return formatNetwork(this.#network);
+  }
+
+  /** Whether a Service may have the address: not the network's own, nor the broadcast address of IPv4. */
   includes(address: string): boolean {
-    return holds(this.#network, address) && address !== this.at(0) && address !== this.at(this.size - 1);
+    const isBroadcast = this.family === 'IPv4' && address === this.at(this.size - 1);
+    return holds(this.#network, address) && address !== this.at(0) && !isBroadcast;
   }
 
   at(offset: number): string {
-    return formatAddress({ ...this.#network, value: this.#network.value + BigInt(offset) });
+    return formatAddress({ family: this.family, value: this.#network.value + BigInt(offset) });
   }
 }
 
-/** The IPv4 ranges among those that a ServiceCIDR names. */
+/** The ranges that a ServiceCIDR names. */
 export function rangesOf({ spec }: ServiceCIDR): ServiceRange[] {
-  return (spec?.cidrs ?? [])
-    .filter((cidr) => parseNetwork(cidr, 'IPv4') !== undefined)
-    .map((cidr) => new ServiceRange(cidr));
+  return (spec?.cidrs ?? []).filter(isCidr).map((cidr) => new ServiceRange(cidr));
+}
+
+/** Reads `--service-cluster-ip-range`: one range, or one of each family. @throws RangeError for anything else */
+export function parseServiceRanges(text: string): ServiceRange[] {
+  const ranges = text.split(',').map((cidr) => new ServiceRange(cidr.trim()));
+  if (new Set(ranges.map(({ family }) => family)).size < ranges.length)
+    throw new RangeError(`"${text}" has two ranges of one family`);
+  return ranges;
 }

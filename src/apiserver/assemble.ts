@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { ServiceRange } from '../api/service-range.ts';
+import { parseServiceRanges } from '../api/service-range.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import type { Auditor } from './audit/auditor.ts';
@@ -74,7 +74,7 @@ export async function assemble(options: ApiServerOptions, outside: Outside): Pro
   );
   const allocators = {
     addresses: new ClusterIpAllocator(storage, nowMs),
-    range: new ServiceRange(options.serviceClusterIpRange),
+    ranges: parseServiceRanges(options.serviceClusterIpRange),
     ports: new NodePortAllocator(storage, options.serviceNodePortRange ?? DEFAULT_PORTS),
   };
   // A circle: strategies review tokens, verifying a token reads the registry, and the registry is made from the strategies.

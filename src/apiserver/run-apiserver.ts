@@ -85,8 +85,8 @@ function partsOf(options: ApiServerOptions, made: Made): Runnable[] {
   const { registry, authorization, allocators, definitions, aggregator, flowControl, pipeline } = assembled;
   const { bindAddress, securePort: port, onListening, advertiseAddress: address, etcdMembers, limits } = options;
   const clock = systemClock;
-  const range = options.serviceClusterIpRange;
-  const service = { range, clusterIp: addressAt(range, 1), port };
+  const ranges = allocators.ranges.map(({ cidr }) => cidr);
+  const service = { ranges, clusterIp: addressAt(ranges[0] ?? '', 1), port };
   const listening = {
     ...(onListening === undefined ? {} : { onListening }),
     ...(limits === undefined ? {} : { limits }),

@@ -1,4 +1,4 @@
-import { holds, isIpv4 } from '../api/address.ts';
+import { familyOf, holds, type IpFamily, isIp } from '../api/address.ts';
 import type { Endpoint, EndpointSlice, Node, Pod } from '../api/objects.ts';
 import { isPodActive, isPodReady } from '../api/pod-facts.ts';
 
@@ -7,6 +7,8 @@ import { isPodActive, isPodReady } from '../api/pod-facts.ts';
 interface PodState {
   /** Empty while the pod has none. */
   readonly address: string;
+  /** Absent for a pod without one, and from releases without IPv6. */
+  readonly ipv6?: string;
   readonly isReady: boolean;
 }
 
@@ -23,21 +25,32 @@ export type ReportOf = (board: string) => PodReport | undefined;
 export function makeReport(pods: readonly Pod[], hasApi: boolean): PodReport {
   const states = pods.map((pod): [string, PodState] => [
     pod.metadata?.uid ?? '',
-    { address: pod.status?.podIP ?? '', isReady: isPodActive(pod) && isPodReady(pod) },
+    {
+      address: pod.status?.podIP ?? '',
+      ...withIpv6(pod.status?.podIPs?.[1]?.ip),
+      isReady: isPodActive(pod) && isPodReady(pod),
+    },
   ]);
   return { hasApi, pods: states.length === 0 ? null : Object.fromEntries(states) };
+}
+
+function withIpv6(ipv6: string | undefined): { ipv6?: string } {
+  return ipv6 === undefined ? {} : { ipv6 };
 }
 
 /** The report in a board's answer. A board is believed only about its own addresses: any other counts as none. */
 export function readReport(answer: unknown, { spec, status }: Node): PodReport {
   const { hasApi, pods } = (answer ?? {}) as Partial<Record<keyof PodReport, unknown>>;
-  const isOwn = (address: unknown): address is string =>
+  const isOwn = (address: unknown, family: IpFamily): address is string =>
     typeof address === 'string' &&
-    isIpv4(address) &&
-    (holds(spec?.podCIDR ?? '', address) || (status?.addresses ?? []).some((one) => one.address === address));
+    familyOf(address) === family &&
+    isIp(address) &&
+    ([spec?.podCIDR ?? '', ...(spec?.podCIDRs ?? [])].some((cidr) => holds(cidr, address)) ||
+      (status?.addresses ?? []).some((one) => one.address === address));
   const states = Object.entries(pods ?? {}).map(([uid, state]): [string, PodState] => {
-    const { address, isReady } = (state ?? {}) as Partial<Record<keyof PodState, unknown>>;
-    return [uid, isOwn(address) ? { address, isReady: isReady === true } : { address: '', isReady: false }];
+    const { address, ipv6, isReady } = (state ?? {}) as Partial<Record<keyof PodState, unknown>>;
+    if (!isOwn(address, 'IPv4')) return [uid, { address: '', isReady: false }];
+    return [uid, { address, ...withIpv6(isOwn(ipv6, 'IPv6') ? ipv6 : undefined), isReady: isReady === true }];
   });
   return { hasApi: hasApi === true, pods: states.length === 0 ? null : Object.fromEntries(states) };
 }
@@ -48,7 +61,7 @@ export function readReport(answer: unknown, { spec, status }: Node): PodReport {
  * @param publishesNotReady the Service's `publishNotReadyAddresses`
  */
 export function correctSlice(slice: EndpointSlice, reportOf: ReportOf, publishesNotReady: boolean): EndpointSlice {
-  if (slice.addressType !== 'IPv4') return slice;
+  if (slice.addressType === 'FQDN') return slice;
   const endpoints = (slice.endpoints ?? []).map((one) => correctEndpoint(one, reportOf, publishesNotReady));
   return endpoints.every((one, i) => one === slice.endpoints?.[i]) ? slice : { ...slice, endpoints };
 }
@@ -64,15 +77,25 @@ function correctEndpoint(endpoint: Endpoint, reportOf: ReportOf, publishesNotRea
     return report.hasApi || !wasReady
       ? endpoint
       : { ...endpoint, conditions: { ready: false, serving: true, terminating: true } };
-  const ready = state.isReady || (publishesNotReady && state.address !== '');
-  const address = state.address || (addresses[0] ?? '');
+  const own = familyOf(addresses[0] ?? '') === 'IPv4' ? state.address : (state.ipv6 ?? '');
+  const serving = state.isReady && own !== '';
+  const ready = serving || (publishesNotReady && own !== '');
+  const address = own || (addresses[0] ?? '');
   if (ready === wasReady && address === addresses[0]) return endpoint;
-  return { ...endpoint, addresses: [address], conditions: { ready, serving: state.isReady, terminating: false } };
+  return { ...endpoint, addresses: [address], conditions: { ready, serving, terminating: false } };
 }
 
 /** The pod with the address that its board says it has, for NetworkPolicies. */
 export function correctPod(pod: Pod, reportOf: ReportOf): Pod {
-  const address = reportOf(pod.spec?.nodeName ?? '')?.pods?.[pod.metadata?.uid ?? '']?.address;
-  if (!address || address === pod.status?.podIP) return pod;
-  return { ...pod, status: { ...pod.status, podIP: address, podIPs: [{ ip: address }] } };
+  const { address, ipv6 } = reportOf(pod.spec?.nodeName ?? '')?.pods?.[pod.metadata?.uid ?? ''] ?? {};
+  if (!address || (address === pod.status?.podIP && (ipv6 === undefined || ipv6 === pod.status.podIPs?.[1]?.ip)))
+    return pod;
+  return {
+    ...pod,
+    status: {
+      ...pod.status,
+      podIP: address,
+      podIPs: [address, ...(ipv6 === undefined ? [] : [ipv6])].map((ip) => ({ ip })),
+    },
+  };
 }

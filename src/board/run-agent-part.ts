@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { boardIpv6 } from '../api/ipv6-plan.ts';
 import { copyLabel } from '../api/mirror-record.ts';
 import { ensureServingCertificate, runKubeletCertificates } from '../bootstrap/kubelet-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
@@ -67,6 +68,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
     serviceCidrs: informers.of(serviceCidrs),
     clusterCidr: config.clusterCidr,
     serviceCidr: config.serviceCidr,
+    ipv6Prefix: config.ipv6Prefix,
     apiAddress: config.apiAddress,
     clock,
   };
@@ -196,7 +198,7 @@ async function kubelet({ board, client, parts, metrics }: KubeletNeeds, signal: 
     {
       nodeName: config.name,
       client,
-      nodeIps: [address],
+      nodeIps: config.ipv6Prefix === undefined ? [address] : [address, boardIpv6(config.ipv6Prefix, address)],
       labels: config.labels,
       taints: config.taints,
       watchdogSeconds: config.watchdogSeconds,
@@ -236,13 +238,14 @@ async function network(
   caches: Caches & { readonly rulesLost: EventTarget },
   signal: AbortSignal,
 ): Promise<void> {
-  const { serviceCidr, clusterDomain } = board.config;
+  const { serviceCidr, clusterDomain, ipv6Prefix } = board.config;
+  const ipv6 = ipv6Prefix === undefined ? undefined : { prefix: ipv6Prefix, nodeAddress: board.address };
   const log = board.log.part('network');
   // The runtime's sandboxes say which pod addresses are still in use after a pulled plug.
   const liveSandboxes = async (stop: AbortSignal): Promise<ReadonlySet<string>> =>
     new Set((await runtime.listSandboxes(stop)).map(({ id }) => id));
   await runNetwork(
-    { ...caches, client, serviceCidr, clusterDomain, uplink: board.interfaceName, liveSandboxes, log },
+    { ...caches, client, serviceCidr, clusterDomain, ipv6, uplink: board.interfaceName, liveSandboxes, log },
     signal,
   );
 }

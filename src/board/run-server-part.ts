@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { ipv6Ranges } from '../api/ipv6-plan.ts';
 import { userAgent } from '../api/version.ts';
 import { runApiServer } from '../apiserver/run-apiserver.ts';
 import { type ControlKeys, readControlKeys, ringKeyFile, ROTATION_FILES } from '../bootstrap/authorities.ts';
@@ -179,7 +180,10 @@ async function apiServer(
       proxyClient: { certFile: frontProxy.cert, keyFile: frontProxy.key },
       requestHeader: { clientCaFile: pki('front-proxy-ca.crt'), allowedNames: ['front-proxy-client'] },
       advertiseAddress: address,
-      serviceClusterIpRange: config.serviceCidr,
+      serviceClusterIpRange: [
+        config.serviceCidr,
+        ...(config.ipv6Prefix === undefined ? [] : [ipv6Ranges(config.ipv6Prefix).services]),
+      ].join(),
       moreMetrics,
     },
     signal,
@@ -253,14 +257,14 @@ async function controllers(
   signal: AbortSignal,
 ): Promise<void> {
   const client = localClient(board, 'controller-manager', userAgent('controller-manager'));
-  const { clusterCidr } = board.config;
+  const { clusterCidr, ipv6Prefix } = board.config;
   const log = board.log.part('controller-manager');
   try {
     const apiNames = new Set(sharedApiNames(board.config));
     const links = createNetLinks();
     const whoHas = async (address: string, stop: AbortSignal): Promise<string | undefined> =>
       links.whoHas(address, board.interfaceName, stop);
-    const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr, networks: board.networks };
+    const cluster = { authority: keys.cluster, apiNames, whoHas, clusterCidr, ipv6Prefix, networks: board.networks };
     const chosen = board.config.cloudProvider === 'external' ? ['*', '-service-lb-controller'] : ['*'];
     const own = { ...names, ...cluster, controllers: chosen, client, metrics, clock: systemClock, log };
     const told = { client, metrics, securePort: CONTROLLERS_PORT, engine: ingressEngine(board) };

@@ -63,6 +63,7 @@ export interface ControllerSettings {
   readonly networks?: AddressSurroundings['networks'];
   /** The pods' network, from which each Node gets its part. */
   readonly clusterCidr: string;
+  readonly ipv6Prefix?: string | undefined;
   /** How boards that do not renew their Lease are asked after; a knock at their kubelet's port unless set. */
   readonly probe?: Probe;
 }
@@ -99,7 +100,7 @@ export function allControllers(settings: ControllerSettings): readonly Entry[] {
     ],
     ['resourcequota-controller', 'resourcequota-controller', createResourceQuotaController],
     ['root-ca-certificate-publisher-controller', 'root-ca-cert-publisher', createRootCaController(authority.certPem)],
-    ['node-ipam-controller', 'node-controller', createNodeIpamController(clusterCidr)],
+    ['node-ipam-controller', 'node-controller', createNodeIpamController(clusterCidr, settings.ipv6Prefix)],
     ['node-lifecycle-controller', 'node-controller', createNodeLifecycleController(settings.probe)],
     ['taint-eviction-controller', 'node-controller', createTaintEvictionController(settings.probe)],
     ['respread-controller', 'node-controller', createRespreadController],

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import type { IpFamily } from '../api/address.ts';
 import { ExecError, execAny } from './exec.ts';
 import { raiseSetting } from './raise-setting.ts';
 
@@ -33,9 +34,9 @@ const SCOPE: Record<FlowProtocol, readonly string[]> = {
  *
  * @param prefix put before the command, as `ip netns exec <name>` to work in another network namespace
  */
-export function createConntrack(prefix: readonly string[] = []): Conntrack {
+export function createConntrack(prefix: readonly string[] = [], family: IpFamily = 'IPv4'): Conntrack {
   const run = async (args: readonly string[], signal: AbortSignal): Promise<string> => {
-    const argv = [...prefix, 'conntrack', ...args];
+    const argv = [...prefix, 'conntrack', ...args, '-f', family.toLowerCase()];
     const result = await execAny(argv, { signal });
     signal.throwIfAborted();
     // It ends with 1 when it found nothing, and says so with a count.

@@ -15,8 +15,11 @@ export interface Iptables {
  *
  * @param prefix put before the command, as `ip netns exec <name>` to work in another network namespace
  */
-export function createIptables(prefix: readonly string[] = []): Iptables {
-  const iptables = [...prefix, 'iptables', '-w']; // waits its turn
+export function createIptables(
+  prefix: readonly string[] = [],
+  program: 'iptables' | 'ip6tables' = 'iptables',
+): Iptables {
+  const iptables = [...prefix, program, '-w']; // waits its turn
   return {
     isThere: async () => (await execAny([...iptables, '--version'])).code === 0,
     async allowForwarding(cidr, signal) {

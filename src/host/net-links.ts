@@ -1,5 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
+import { ADDRESS_BITS, familyOf, isIpv4 } from '../api/address.ts';
 import { exec, execAny, ExecError } from './exec.ts';
+import { NetIpv6 } from './net-ipv6.ts';
 
 /** A network interface. */
 export interface Link {
@@ -33,11 +35,11 @@ export interface NetLinks {
   removeRoute(route: Route, protocol: number, signal: AbortSignal): Promise<void>;
   /** A text that is another one as soon as any IPv4 route is. Cheap: no program is started for it where that can be. */
   routeTable(signal: AbortSignal): Promise<string>;
-  /** Adds or renews a `/32` address that the kernel takes away by itself after `validSeconds`. */
+  /** Adds or renews a single address that the kernel takes away by itself after `validSeconds`. */
   putAddress(address: string, device: string, validSeconds: number, signal: AbortSignal): Promise<void>;
   /** Removing what is not there is no error. */
   removeAddress(address: string, device: string, signal: AbortSignal): Promise<void>;
-  /** Tells the neighbours by gratuitous ARP (RFC 5227 section 3) who has the address now. */
+  /** Tells the neighbours by gratuitous ARP (RFC 5227 section 3), or by a neighbour advertisement, who has the address now. */
   announce(address: string, device: string, signal: AbortSignal): Promise<void>;
   /** The MAC of whoever else on the network answers for the address (RFC 5227 section 2.1.1); undefined when nobody does. */
   whoHas(address: string, device: string, signal: AbortSignal): Promise<string | undefined>;
@@ -63,7 +65,12 @@ export function createNetLinks(prefix: readonly string[] = []): NetLinks {
 }
 
 /** What `ip` says when a thing to be removed is not there; the words differ by kernel and version. */
-const NOT_THERE = /Address not found|Cannot assign requested address|No such process|Cannot find device|does not exist/;
+const NOT_THERE =
+  /[Aa]ddress not found|Cannot assign requested address|No such process|Cannot find device|does not exist/;
+
+function single(address: string): string {
+  return `${address}/${ADDRESS_BITS[familyOf(address)]}`;
+}
 
 interface ListedLink {
   readonly ifname: string;
@@ -144,14 +151,16 @@ class IproutePrograms implements NetLinks {
 
   async putAddress(address: string, device: string, validSeconds: number, signal: AbortSignal): Promise<void> {
     const lifetime = ['valid_lft', String(validSeconds), 'preferred_lft', '0'];
-    await this.#ip(['address', 'replace', `${address}/32`, 'dev', device, ...lifetime], signal);
+    const flags = isIpv4(address) ? [] : ['nodad', 'noprefixroute']; // the last holder may still have it
+    await this.#ip(['address', 'replace', single(address), 'dev', device, ...lifetime, ...flags], signal);
   }
 
   async removeAddress(address: string, device: string, signal: AbortSignal): Promise<void> {
-    await this.#ipRemoving(['address', 'delete', `${address}/32`, 'dev', device], signal);
+    await this.#ipRemoving(['address', 'delete', single(address), 'dev', device], signal);
   }
 
   async announce(address: string, device: string, signal: AbortSignal): Promise<void> {
+    if (!isIpv4(address)) return new NetIpv6(this.#prefix).announce(address, device, signal);
     const argv = [...this.#prefix, 'arping', '-q', '-U', '-c', '1', '-I', device, address];
     const { code, stderr } = await execAny(argv, { signal, timeoutMs: 5000 });
     if (code !== 127 && !/No such file/.test(stderr)) return; // it ends with 1 when nobody answered, as nobody should
@@ -162,6 +171,7 @@ class IproutePrograms implements NetLinks {
   }
 
   async whoHas(address: string, device: string, signal: AbortSignal): Promise<string | undefined> {
+    if (!isIpv4(address)) return new NetIpv6(this.#prefix).whoHas(address, device, signal);
     const argv = [...this.#prefix, 'arping', '-D', '-c', '2', '-w', '1', '-I', device, address];
     const { stdout } = await execAny(argv, { signal, timeoutMs: 5000 });
     return /reply from \S+ \[([0-9A-Fa-f:]+)\]/.exec(stdout)?.[1]?.toLowerCase();

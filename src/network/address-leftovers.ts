@@ -1,6 +1,6 @@
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isIpv4 } from '../api/address.ts';
+import { isIp } from '../api/address.ts';
 import { CNI_NETWORK } from './cni-config.ts';
 
 const FOLDER = `/var/lib/cni/networks/${CNI_NETWORK}`;
@@ -22,7 +22,7 @@ export async function freeLeftoverAddresses(
 ): Promise<string[]> {
   const names = await readdir(folder).catch(() => []);
   const freed: string[] = [];
-  for (const name of names.filter(isIpv4)) {
+  for (const name of names.filter(isIp)) {
     const path = join(folder, name);
     const sandbox = (await readFile(path, 'utf8').catch(() => '')).split(/\r?\n/)[0]?.trim() ?? '';
     const { mtimeMs } = await stat(path).catch(() => ({ mtimeMs: nowMs }));

@@ -1,4 +1,4 @@
-import { addressAt, isCidr, parseNetwork } from '../api/address.ts';
+import { addressAt, familyOf, isCidr, parseNetwork } from '../api/address.ts';
 
 /** Name of the pods' bridge on every node. */
 export const BRIDGE = 'cni0';
@@ -17,14 +17,15 @@ export function gatewayOf(podCidr: string): { address: string; prefixLength: num
 }
 
 interface CniOptions {
-  readonly podCidr: string;
+  /** IPv4 first. */
+  readonly podCidrs: readonly string[];
   readonly mtu: number;
   /** Whether hostPort works: portmap needs iptables, and without it fails to take any sandbox down. */
   readonly hasIptables: boolean;
 }
 
 /** The CNI configuration list of the node: bridge, host-local and portmap of containernetworking-plugins. */
-export function cniConfig({ podCidr, mtu, hasIptables }: CniOptions): object {
+export function cniConfig({ podCidrs, mtu, hasIptables }: CniOptions): object {
   const bridge = {
     type: 'bridge',
     bridge: BRIDGE,
@@ -32,19 +33,23 @@ export function cniConfig({ podCidr, mtu, hasIptables }: CniOptions): object {
     ipMasq: false,
     hairpinMode: true, // a pod may be given to itself by its own Service
     mtu,
-    ipam: { type: 'host-local', ranges: [[{ subnet: podCidr }]], routes: [{ dst: '0.0.0.0/0' }] },
+    ipam: {
+      type: 'host-local',
+      ranges: podCidrs.map((subnet) => [{ subnet }]),
+      routes: podCidrs.map((cidr) => ({ dst: familyOf(cidr) === 'IPv4' ? '0.0.0.0/0' : '::/0' })),
+    },
   };
   const portmap = { type: 'portmap', capabilities: { portMappings: true } };
   return { cniVersion: '1.0.0', name: CNI_NETWORK, plugins: hasIptables ? [bridge, portmap] : [bridge] };
 }
 
-/** The pod prefix in a configuration that was written earlier; undefined when it is not one of ours. */
-export function podCidrIn(text: string): string | undefined {
+/** The pod prefixes in a configuration that was written earlier, IPv4 first; none when it is not one of ours. */
+export function podCidrsIn(text: string): readonly string[] {
   try {
     const config = JSON.parse(text) as { plugins?: { ipam?: { ranges?: { subnet?: unknown }[][] } }[] };
-    const subnet = config.plugins?.[0]?.ipam?.ranges?.[0]?.[0]?.subnet;
-    return typeof subnet === 'string' && isCidr(subnet) ? subnet : undefined;
+    const subnets = (config.plugins?.[0]?.ipam?.ranges ?? []).map(([range]) => range?.subnet);
+    return subnets.filter((subnet) => typeof subnet === 'string').filter(isCidr);
   } catch {
-    return undefined;
+    return [];
   }
 }

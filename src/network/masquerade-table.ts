@@ -53,6 +53,21 @@ export function masqueradeTable(podCidr: string, clusterCidr: string): Table {
   };
 }
 
+/** The same for IPv6, where boards, pods and Services all lie in one prefix. */
+export function ipv6MasqueradeTable(podCidr: string, prefix: string): Table {
+  const stays = [prefix, 'fe80::/10', 'ff00::/8'].map((one) =>
+    differs(destinationAddress('ip6'), addressOrPrefix(one)),
+  );
+  const rules = [{ statements: [equals(sourceAddress('ip6'), addressOrPrefix(podCidr)), ...stays, masquerade] }];
+  return {
+    family: 'ip6',
+    name: 'bramble-network',
+    sets: new Map(),
+    elements: new Map(),
+    chains: new Map([['postrouting', { hook: { type: 'nat', hook: 'postrouting', priority: SNAT }, rules }]]),
+  };
+}
+
 /**
  * While the agent starts again nobody listens at the DNS server's address. The kernel would say so to each client, and
  * most resolver libraries then give up at once; one that hears nothing asks again, mostly after 5 s.

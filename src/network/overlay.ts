@@ -4,7 +4,7 @@ import type { Route } from '../host/net-links.ts';
 import type { TunnelEnd, TunnelPeer, Vxlan } from '../host/net-vxlan.ts';
 import { internalAddress, podCidrOf } from './pod-routes.ts';
 
-const DEVICE = 'bramble-vx';
+export const TUNNEL_DEVICE = 'bramble-vx';
 const ID = 1;
 /** Linux's own default, which flannel and k3s use too. */
 const PORT = 8472;
@@ -28,7 +28,7 @@ export function planOverlay(nodes: readonly Node[], unreachable: readonly string
       continue;
     const end = tunnelAddress(destination);
     peers.push({ ...end, node: address });
-    routes.push({ destination, gateway: end.address, device: DEVICE, isOnLink: true });
+    routes.push({ destination, gateway: end.address, device: TUNNEL_DEVICE, isOnLink: true });
   }
   return { routes, peers };
 }
@@ -40,22 +40,22 @@ export async function syncOverlay(
   peers: readonly TunnelPeer[],
   signal: AbortSignal,
 ): Promise<void> {
-  if (peers.length === 0) return vxlan.remove(DEVICE, signal);
+  if (peers.length === 0) return vxlan.remove(TUNNEL_DEVICE, signal);
   const end: TunnelEnd = {
     ...tunnelAddress(own.podCidr),
-    device: DEVICE,
+    device: TUNNEL_DEVICE,
     id: ID,
     port: PORT,
     uplink: own.uplink,
     local: own.address,
   };
   await vxlan.ensure(end, signal);
-  await vxlan.keepPeers(DEVICE, peers, signal);
-  for (const peer of peers) await vxlan.putPeer(DEVICE, peer, signal);
+  await vxlan.keepPeers(TUNNEL_DEVICE, peers, signal);
+  for (const peer of peers) await vxlan.putPeer(TUNNEL_DEVICE, peer, signal);
 }
 
 /** The network's own address, which no pod gets; and a MAC made of it, another than the bridge's. */
-function tunnelAddress(podCidr: string): { address: string; mac: string } {
+export function tunnelAddress(podCidr: string): { address: string; mac: string } {
   const address = addressAt(podCidr, 0);
   const bytes = address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'));
   return { address, mac: ['0a', '59', ...bytes].join(':') };

@@ -1,3 +1,4 @@
+import { podIpv6Cidr, prefixOf } from '../api/ipv6-plan.ts';
 import type { Node } from '../api/objects.ts';
 import type { Informer } from '../client/informer.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
@@ -11,10 +12,11 @@ import { createNft, type Nft } from '../host/nft.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';
 import { pause, untilStepMs } from '../process/pause.ts';
 import { freeLeftoverAddresses } from './address-leftovers.ts';
-import { BRIDGE, cniConfig, gatewayOf, podCidrIn } from './cni-config.ts';
+import { BRIDGE, cniConfig, gatewayOf, podCidrsIn } from './cni-config.ts';
+import type { Ipv6Network } from './ipv6-network.ts';
 import { masqueradeTable, nodeFragment } from './masquerade-table.ts';
 import { planOverlay, syncOverlay } from './overlay.ts';
-import { diffRoutes, internalAddress, planRoutes, podCidrOf, type RoutePlan } from './pod-routes.ts';
+import { diffRoutes, internalAddress, planRoutes, podCidrOf, ROUTE_PROTOCOL, type RoutePlan } from './pod-routes.ts';
 
 export interface PodNetworkOptions {
   /** Run by whoever made it; may be shared. */
@@ -24,6 +26,8 @@ export interface PodNetworkOptions {
   readonly uplink: string;
   /** Pod addresses of the whole cluster, as `10.244.0.0/16`. */
   readonly clusterCidr: string;
+  /** The setting `ipv6Prefix` and the Node's IPv4 address. Absent: pods get no IPv6. */
+  readonly ipv6?: { readonly prefix: string; readonly nodeAddress: string } | undefined;
   /** Ids of the sandboxes that the runtime knows. Absent: leftover addresses are not freed. */
   readonly liveSandboxes?: (signal: AbortSignal) => Promise<ReadonlySet<string>>;
   /** Told of this node's gateway address as soon as the bridge has it, and of each later one. */
@@ -32,17 +36,13 @@ export interface PodNetworkOptions {
   readonly rulesLost?: EventTarget;
   readonly log: Log;
   readonly clock?: Clock;
-  readonly links?: NetLinks;
-  readonly vxlan?: Vxlan;
-  readonly nft?: Nft;
-  readonly iptables?: Iptables;
+  /** Put before each command, as `ip netns exec <name>` to work in another network namespace. */
+  readonly commandPrefix?: readonly string[];
   /** The runtime reads its network from here; upstream's place unless set. */
   readonly cniConfigPath?: string;
 }
 
 const CNI_CONFIG_PATH = '/etc/cni/net.d/10-bramble.conflist';
-/** Marks our routes among others' (`ip route show proto 66`); not in /etc/iproute2/rt_protos. */
-const ROUTE_PROTOCOL = 66;
 /** What others undid (a flushed ruleset) is put back within this. */
 const RESYNC_MS = 60_000;
 /** Routes sooner: NetworkManager flushes those of a cable that is out, and then puts back its own alone. */
@@ -69,6 +69,7 @@ class PodNetwork {
   readonly #nft: Nft;
   readonly #iptables: Iptables;
   readonly #configPath: string;
+  #ipv6: Ipv6Network | undefined;
   #gateway: string | undefined;
   #masquerade: { key: string; table: FragmentTable; nodes: Set<string> } | undefined;
   /** Nodes on other networks; not empty at first, so that tunnels of a process before us are looked at. */
@@ -80,10 +81,10 @@ class PodNetwork {
   constructor(options: PodNetworkOptions) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#links = options.links ?? createNetLinks();
-    this.#vxlan = options.vxlan ?? createVxlan();
-    this.#nft = options.nft ?? createNft();
-    this.#iptables = options.iptables ?? createIptables();
+    this.#links = createNetLinks(options.commandPrefix);
+    this.#vxlan = createVxlan(options.commandPrefix);
+    this.#nft = createNft(options.commandPrefix);
+    this.#iptables = createIptables(options.commandPrefix);
     this.#configPath = options.cniConfigPath ?? CNI_CONFIG_PATH;
   }
 
@@ -95,6 +96,7 @@ class PodNetwork {
       if (before === undefined || now === undefined || isNetworkChange(before, now)) changed.abort();
     });
     await this.#prepareHost();
+    await this.#prepareIpv6(signal);
     await this.#findIptables();
     while (!signal.aborted) {
       changed = new AbortController();
@@ -138,6 +140,21 @@ class PodNetwork {
       await this.#links.setSysctl(`net.ipv4.conf.${name}.send_redirects`, '0');
   }
 
+  /** A board that has no IPv6 and had none loads nothing of it. */
+  async #prepareIpv6(signal: AbortSignal): Promise<void> {
+    const { ipv6, commandPrefix, log } = this.#options;
+    const [, before] = podCidrsIn((await readFileIfThere(this.#configPath)) ?? '');
+    if (ipv6 === undefined && before === undefined) return;
+    const { Ipv6Network, removeIpv6 } = await import('./ipv6-network.ts');
+    if (before !== undefined && (ipv6 === undefined || prefixOf(ipv6.prefix) !== prefixOf(before))) {
+      const nft = ipv6 === undefined ? this.#nft : undefined;
+      await removeIpv6(prefixOf(before), { nft, commandPrefix }, signal).catch((error: unknown) =>
+        log.warn('cannot take the old IPv6 prefix away', { error }),
+      );
+    }
+    if (ipv6 !== undefined) this.#ipv6 = new Ipv6Network({ ...this.#options, ...ipv6, nft: this.#nft });
+  }
+
   async #findIptables(): Promise<void> {
     this.#hasIptables = await this.#iptables.isThere();
     if (!this.#hasIptables) this.#options.log.warn('no iptables on this board: hostPort of pods has no effect');
@@ -146,9 +163,13 @@ class PodNetwork {
   async #sync(signal: AbortSignal): Promise<void> {
     const { nodes, nodeName, uplink, clusterCidr, log } = this.#options;
     const own = nodes.lister.get('', nodeName);
-    const podCidr = (own && podCidrOf(own)) ?? podCidrIn((await readFileIfThere(this.#configPath)) ?? '');
-    const link = (await this.#links.links(signal)).find(({ name }) => name === uplink);
+    const podCidr = (own && podCidrOf(own)) ?? podCidrsIn((await readFileIfThere(this.#configPath)) ?? '')[0];
+    const links = await this.#links.links(signal);
+    const link = links.find(({ name }) => name === uplink);
     if (link === undefined) throw new Error(`There is no interface "${uplink}"`);
+    // Before the CNI configuration, whose plugins turn forwarding on. A failure comes again below, when IPv4 is done.
+    const prepared = this.#ipv6?.syncBoard(links, signal);
+    await prepared?.catch(() => undefined);
     if (podCidr === undefined) return; // node IPAM has not been here yet: its change of the Node wakes us
     await this.#syncBridge(podCidr, link, signal);
     // The cable is out: whoever gives the interface its address took it away. The others are where they were.
@@ -161,18 +182,22 @@ class PodNetwork {
     if (own !== undefined) await this.#syncRoutes(podCidr, link, plan, signal);
     if (this.#hasIptables && (await this.#iptables.allowForwarding(clusterCidr, signal)))
       log.info('another program dropped what pods send: allowed in iptables', { clusterCidr });
+    await prepared;
+    await this.#ipv6?.syncBridge(podCidr, signal);
+    if (own !== undefined) await this.#ipv6?.syncRoutes(nodes.lister.list(), plan.unreachable, signal);
     await this.#freeLeftovers(signal);
   }
 
   async #syncBridge(podCidr: string, uplink: Link, signal: AbortSignal): Promise<void> {
-    const { log, onGateway } = this.#options;
+    const { log, onGateway, ipv6 } = this.#options;
+    const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, podIpv6Cidr(ipv6.prefix, podCidr)];
     const gateway = gatewayOf(podCidr);
     await this.#links.ensureBridge({ ...gateway, name: BRIDGE, mtu: uplink.mtu }, signal);
     await this.#links.setSysctl(`net.ipv4.conf.${BRIDGE}.send_redirects`, '0');
-    const config = `${JSON.stringify(cniConfig({ podCidr, mtu: uplink.mtu, hasIptables: this.#hasIptables }), undefined, 2)}\n`;
+    const config = `${JSON.stringify(cniConfig({ podCidrs, mtu: uplink.mtu, hasIptables: this.#hasIptables }), undefined, 2)}\n`;
     if ((await readFileIfThere(this.#configPath)) !== config) {
       await writeFileAtomic(this.#configPath, config, 0o644);
-      log.info('CNI configuration written', { podCidr, mtu: uplink.mtu });
+      log.info('CNI configuration written', { podCidrs, mtu: uplink.mtu });
     }
     if (this.#gateway !== gateway.address) onGateway?.(gateway.address);
     this.#gateway = gateway.address;

@@ -2,6 +2,9 @@ import { holds, isIpv4, parseNetwork } from '../api/address.ts';
 import type { Node } from '../api/objects.ts';
 import type { Link, Route } from '../host/net-links.ts';
 
+/** Marks our routes among others' (`ip route show proto 66`); not in /etc/iproute2/rt_protos. */
+export const ROUTE_PROTOCOL = 66;
+
 /** How the pods of other nodes are reached. */
 export interface RoutePlan {
   readonly wanted: readonly Route[];

@@ -4,8 +4,8 @@ export type Expression =
   | number
   | {
       readonly payload: {
-        readonly protocol: 'ip' | 'ip6' | 'th';
-        readonly field: 'saddr' | 'daddr' | 'sport' | 'dport';
+        readonly protocol: 'ip' | 'ip6' | 'th' | 'icmpv6';
+        readonly field: 'saddr' | 'daddr' | 'sport' | 'dport' | 'type';
       };
     }
   | { readonly meta: { readonly key: 'l4proto' | 'mark' | 'iifname' | 'oifname' } }
@@ -25,6 +25,9 @@ export type Expression =
 /** The families of tables that we make. */
 export type Family = 'ip' | 'ip6';
 
+/** The family of the tables that handle this address or network. */
+export const tableFamily = (text: string): Family => (text.includes(':') ? 'ip6' : 'ip');
+
 /** Source address of the packet. */
 export const sourceAddress = (family: Family): Expression => ({ payload: { protocol: family, field: 'saddr' } });
 /** Destination address of the packet. */
@@ -33,6 +36,9 @@ export const destinationAddress = (family: Family): Expression => ({ payload: { 
 export const transportProtocol: Expression = { meta: { key: 'l4proto' } };
 /** Destination port, whatever the transport. */
 export const destinationPort: Expression = { payload: { protocol: 'th', field: 'dport' } };
+/** The type of an ICMPv6 message, such as `nd-neighbor-solicit`. */
+export const icmpv6Type: Expression = { payload: { protocol: 'icmpv6', field: 'type' } };
+export const inputInterface: Expression = { meta: { key: 'iifname' } };
 export const packetMark: Expression = { meta: { key: 'mark' } };
 export const connectionState: Expression = { ct: { key: 'state' } };
 /** `original` for packets from whoever made the connection, `reply` for the others. */

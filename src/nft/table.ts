@@ -18,6 +18,11 @@ export interface Chain {
 /** Types of a key's parts. */
 export type KeyType = 'ipv4_addr' | 'ipv6_addr' | 'inet_proto' | 'inet_service';
 
+/** The type of a family's addresses. */
+export function addressType(family: Family): KeyType {
+  return family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
+}
+
 /** The shape of a set, or with `isVerdictMap` of a map to verdicts. */
 export interface SetShape {
   readonly type: readonly KeyType[];

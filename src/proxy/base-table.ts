@@ -25,7 +25,15 @@ import {
   setTo,
   type Rule,
 } from '../nft/statement.ts';
-import { elementKey, type Chain, type Hook, type KeyType, type SetShape, type Table } from '../nft/table.ts';
+import {
+  addressType,
+  elementKey,
+  type Chain,
+  type Hook,
+  type KeyType,
+  type SetShape,
+  type Table,
+} from '../nft/table.ts';
 
 /** Chains that all Services share. */
 export const CHAIN = {
@@ -81,7 +89,7 @@ export function baseTable(options: BaseTableOptions): Table {
     family,
     name: 'bramble',
     chains: new Map([...sharedChains(options), ...hookedChains()]),
-    sets: new Map(sharedSets(family === 'ip' ? 'ipv4_addr' : 'ipv6_addr')),
+    sets: new Map(sharedSets(addressType(family))),
     elements: new Map([[SET.nodeportIps, new Map(ofFamily.map((address) => [elementKey(address), null]))]]),
   };
 }

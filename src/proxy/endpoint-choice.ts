@@ -1,4 +1,4 @@
-import { isIp } from '../api/address.ts';
+import { canonicalIp, familyOf } from '../api/address.ts';
 import type { DiscoveryEndpointPort, Endpoint, EndpointSlice, Service, ServicePort } from '../api/objects.ts';
 import type { Family } from '../nft/expression.ts';
 
@@ -92,8 +92,8 @@ function candidatesOf(
     const number = slice.ports?.find((one) => isFor(one, port))?.port;
     if (number === undefined) continue;
     for (const endpoint of slice.endpoints ?? []) {
-      const [address] = endpoint.addresses;
-      if (address === undefined || !isIp(address)) continue;
+      const address = canonicalIp(endpoint.addresses[0] ?? '');
+      if (address === undefined || familyOf(address) !== slice.addressType) continue;
       const candidate = candidateOf(endpoint, address, number, here);
       const key = `${address} ${number}`;
       // While a pod moves from one slice to another both have it: the better state counts.

@@ -182,7 +182,7 @@ export class Proxier {
     for (const key of keys) {
       const [namespace = '', name = ''] = key.split('/');
       const service = services.get(namespace, name);
-      if (service === undefined || !isProxied(service)) {
+      if (service === undefined || !isProxied(service, context.family)) {
         this.#table.set(key, undefined);
         this.#frontends.set(key, []);
         health?.set(key, undefined);

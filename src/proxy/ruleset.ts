@@ -1,4 +1,4 @@
-import { isCidr, isIp } from '../api/address.ts';
+import { canonicalIp, isCidr, isIp } from '../api/address.ts';
 import type { EndpointSlice, Service, ServicePort } from '../api/objects.ts';
 import { textHash } from '../api/text-hash.ts';
 import {
@@ -23,7 +23,7 @@ import {
   type Statement,
   type Verdict,
 } from '../nft/statement.ts';
-import { elementKey, type Chain, type Fragment, type SetShape } from '../nft/table.ts';
+import { addressType, elementKey, type Chain, type Fragment, type SetShape } from '../nft/table.ts';
 import { CHAIN, SET } from './base-table.ts';
 import { chooseEndpoints, type EndpointChoice, type Here, type Target } from './endpoint-choice.ts';
 import { answerer, type Frontend } from './frontends.ts';
@@ -49,11 +49,12 @@ const AFFINITY_SECONDS = 10_800;
 const AFFINITY_CLIENTS_MAX = 65_535;
 const AFFINITY_SET = { flags: ['timeout'], size: AFFINITY_CLIENTS_MAX } as const;
 
-/** Whether kube-proxy's job is ours for this Service: it has an address, and no other proxy claims it. */
-export function isProxied({ metadata, spec }: Service): boolean {
+/** Whether kube-proxy's job is ours for this Service: it has an address of the family, and no other proxy claims it. */
+export function isProxied(service: Service, family: Family = 'ip'): boolean {
+  const { metadata, spec } = service;
   if (metadata?.labels?.['service.kubernetes.io/service-proxy-name'] !== undefined) return false;
   if (spec?.type === 'ExternalName') return false;
-  return spec?.clusterIP !== undefined && spec.clusterIP !== '' && spec.clusterIP !== 'None';
+  return clusterAddresses(service, family).length > 0;
 }
 
 /** Whether the slice may be used: kube-proxy leaves out those of headless Services and of other proxies. */
@@ -187,8 +188,7 @@ class PortRules {
     const renew = (target: Target): Statement => remember(source, this.#affinitySet(target), seconds);
     const known = targets.map((target) => {
       const set = this.#affinitySet(target);
-      const type = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
-      this.sets.set(set, { ...AFFINITY_SET, type: [type], timeoutSeconds: seconds });
+      this.sets.set(set, { ...AFFINITY_SET, type: [addressType(family)], timeoutSeconds: seconds });
       return { statements: [isIn(source, set), renew(target), ...this.#deliver(target)] };
     });
     return [...known, ...this.#random(targets, (target) => [renew(target)]), ...this.#random(targets)];
@@ -236,7 +236,7 @@ class PortRules {
     const ranges = this.#service.spec?.loadBalancerSourceRanges ?? [];
     const ingress = this.#service.status?.loadBalancer?.ingress ?? [];
     const own = ranges.map((range) => range.trim()).filter((range) => isOfFamily(range, this.#context.family));
-    if (ranges.length === 0 || !ingress.some(({ ip }) => ip === address)) return;
+    if (ranges.length === 0 || !ingress.some(({ ip }) => canonical(ip ?? '') === address)) return;
     const name = `firewall-${this.#id}`;
     const allowed: Expression = { set: own.map((range) => addressOrPrefix(range)) };
     const match = own.length === 0 ? [] : [differs(sourceAddress(this.#context.family), allowed)];
@@ -263,11 +263,16 @@ function clusterAddresses({ spec }: Service, family: Family): string[] {
 
 function externalAddresses(service: Service, { family, isRefused }: ProxyContext): string[] {
   const { spec, status } = service;
-  const own = (spec?.externalIPs ?? []).filter((address) => isRefused?.(service, address) !== true);
+  const own = (spec?.externalIPs ?? []).map(canonical).filter((address) => isRefused?.(service, address) !== true);
   const ingress = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
-    ip === undefined || ipMode === 'Proxy' ? [] : [ip],
+    ip === undefined || ipMode === 'Proxy' ? [] : [canonical(ip)],
   );
   return [...new Set([...own, ...ingress])].filter((address) => isOfFamily(address, family));
+}
+
+/** The kernel knows one spelling of an IPv6 address, and two elements for it would collide. */
+function canonical(address: string): string {
+  return canonicalIp(address) ?? address;
 }
 
 /** Texts that are no address or prefix are left out, too: a single one would make nft refuse the table of all Services. */

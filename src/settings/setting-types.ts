@@ -47,6 +47,11 @@ export function secret<T>(schema: Schema<T>): Schema<T> {
 export const BOOLEAN: Schema<boolean> = { type: 'boolean' };
 export const ADDRESS = text('an IPv4 address such as 192.168.1.50', new RegExp(`^${IPV4}$`));
 export const NETWORK = text('a network such as 192.168.1.0/24', new RegExp(`^${IPV4}/([12]?[0-9]|3[0-2])$`));
+/** A /48 of unique local addresses (RFC 4193). */
+export const PRIVATE_PREFIX = text(
+  'a private IPv6 prefix such as fd3c:91a7:5e02::/48',
+  /^[fF][dD][\da-fA-F]{2}(:[\da-fA-F]{1,4}){0,2}::\/48$/,
+);
 export const NAME = text('a name of lower-case letters, digits and "-"', new RegExp(`^(?=.{1,63}$)${WORD}$`));
 export const DOTTED_NAME = text(
   'a name of lower-case letters, digits, "-" and "."',

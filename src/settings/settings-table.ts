@@ -29,7 +29,7 @@ export const SETTINGS = {
     variable: 'bramble_load_balancer_addresses',
     key: 'loadBalancerAddresses',
     about:
-      'Free addresses for Services of type LoadBalancer: ranges, networks or single addresses, separated by commas.',
+      'Free addresses for Services of type LoadBalancer: ranges, networks or single addresses, separated by commas. IPv6 ones need `ipv6Prefix`.',
   },
   clusterName: {
     scope: 'board',
@@ -53,6 +53,13 @@ export const SETTINGS = {
     type: is.NETWORK,
     default: '10.96.0.0/12',
     about: 'Addresses of Services. They must be unused in your network.',
+  },
+  ipv6Prefix: {
+    scope: 'board',
+    place: 'top',
+    type: is.PRIVATE_PREFIX,
+    about:
+      'Switches [IPv6](network.md#ipv6) on for pods and Services. A private /48 of your own, with ten random digits after `fd`.',
   },
   clusterDomain: {
     scope: 'board',

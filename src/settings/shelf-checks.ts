@@ -1,5 +1,5 @@
-import { parsePool, poolHolds } from '../api/address-pool.ts';
-import { addressAt, addressCount, formatAddress, holds, parseNetwork } from '../api/address.ts';
+import { parsePool, poolHolds, poolOfFamily } from '../api/address-pool.ts';
+import { addressAt, addressCount, formatAddress, holds, isUnicastIpv6, parseNetwork } from '../api/address.ts';
 import { isMap } from './schema.ts';
 import { variableOf } from './setting.ts';
 import { SETTINGS, type Settings, settingRows } from './settings-table.ts';
@@ -26,7 +26,7 @@ export function checkTogether(shelf: ShelfFile): readonly string[] {
     if (RESERVED_NAMES.includes(name)) wrong.push(`boards.${name}: the playbook cannot tell this name from its own`);
     wrong.push(...checkValues(board, `boards.${name}.`));
   }
-  return [...wrong, ...checkAddresses(shelf), ...checkRanges(shelf)];
+  return [...wrong, ...checkAddresses(shelf), ...checkRanges(shelf), ...checkIpv6(shelf)];
 }
 
 /** Whether Ansible would take a part of the value for a template, or a terminal for a command. */
@@ -59,7 +59,7 @@ function checkAddresses(shelf: ShelfFile): readonly string[] {
     ['api', api] as const,
     ['router', router] as const,
   ].flatMap(([place, address]) => (address === undefined ? [] : [{ place, address }]));
-  const edges = pool.ranges.flatMap(({ family, first, last }) =>
+  const edges = poolOfFamily(pool, 'IPv4').ranges.flatMap(({ family, first, last }) =>
     [...new Set([first, last])].map((value) => ({ place: 'loadBalancer', address: formatAddress({ family, value }) })),
   );
   const errors: string[] = [];
@@ -94,6 +94,18 @@ function checkRanges(shelf: ShelfFile): readonly string[] {
   if (holds(services, formatAddress(pods)) || holds(pods, formatAddress(services)))
     errors.push(`clusterCidr: ${clusterCidr} overlaps serviceCidr ${serviceCidr}`);
   return errors;
+}
+
+function checkIpv6({ ipv6Prefix, loadBalancer = '' }: ShelfFile): readonly string[] {
+  const edges = poolOfFamily(parsePool(loadBalancer), 'IPv6').ranges.flatMap(({ family, first, last }) =>
+    [...new Set([first, last])].map((value) => formatAddress({ family, value })),
+  );
+  return edges.flatMap((address) => {
+    if (ipv6Prefix === undefined) return `loadBalancer: ${address} needs ipv6Prefix`;
+    if (holds(ipv6Prefix, address))
+      return `loadBalancer: ${address} lies in ipv6Prefix: take one of your home's network`;
+    return isUnicastIpv6(address) ? [] : `loadBalancer: ${address} is no address that a Service can have`;
+  });
 }
 
 function isEdge(address: string, cidr: string): boolean {

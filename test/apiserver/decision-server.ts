@@ -1,5 +1,5 @@
 import type { KubeObject, Namespace, ObjectMeta, Pod, ServiceAccount, UnknownObject } from '../../src/api/objects.ts';
-import { ServiceRange } from '../../src/api/service-range.ts';
+import { parseServiceRanges } from '../../src/api/service-range.ts';
 import { StatusError } from '../../src/api/status.ts';
 import { createAdmission } from '../../src/apiserver/admission/default-plugins.ts';
 import type { AdmissionSettings } from '../../src/apiserver/admission/read-admission.ts';
@@ -23,6 +23,8 @@ import { systemClock } from '../../src/process/clock.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { createKey } from '../../src/pki/pki.ts';
 import { MemoryStorage } from './memory-storage.ts';
+
+type Settings = AdmissionSettings & { readonly ranges?: string };
 
 const ISSUER = 'https://kubernetes.default.svc.cluster.local';
 export const ADMIN: UserInfo = {
@@ -49,7 +51,7 @@ export class DecisionServer {
   readonly notes = new Map<string, string>();
   readonly #tokens: ReturnType<typeof createAuthenticator>;
 
-  static async start(storage = new MemoryStorage(), settings: AdmissionSettings = {}): Promise<DecisionServer> {
+  static async start(storage = new MemoryStorage(), settings: Settings = {}): Promise<DecisionServer> {
     const server = new DecisionServer(storage, await createKey(), settings);
     const { registry, authorization } = server;
     for (const name of ['default', 'kube-system'])
@@ -59,7 +61,7 @@ export class DecisionServer {
     return server;
   }
 
-  private constructor(storage: MemoryStorage, keyPem: string, settings: AdmissionSettings) {
+  private constructor(storage: MemoryStorage, keyPem: string, settings: Settings) {
     const nowMs = (): number => Date.now();
     this.authorization = createAuthorization();
     this.signer = new TokenSigner(readServiceAccountKeys(keyPem, []), ISSUER, nowMs);
@@ -67,7 +69,7 @@ export class DecisionServer {
     const strategies = createStrategies({
       allocators: {
         addresses: new ClusterIpAllocator(storage, nowMs),
-        range: new ServiceRange('10.96.0.0/12'),
+        ranges: parseServiceRanges(settings.ranges ?? '10.96.0.0/12'),
         ports: new NodePortAllocator(storage, { first: 30_000, last: 32_767 }),
       },
       signer: this.signer,

@@ -1,5 +1,5 @@
 /**
- * A program for network tests: `serve <name> <port>` answers each TCP connection and each UDP packet with
+ * A program for network tests: `serve <name> <port> [::]` answers each TCP connection and each UDP packet with
  * `<name> <client's address>`; `ask tcp|udp <address> <port> <times>` asks and prints a line per answer, or per failure
  * its code. `ask` binds one local port for UDP, so that its packets are one flow.
  */
@@ -11,17 +11,17 @@ const [, , verb, ...args] = process.argv;
 const PATIENCE_MS = Number(args[4] ?? 700);
 
 if (verb === 'serve') {
-  const [name, port] = args;
+  const [name, port, host = '0.0.0.0'] = args;
   createServer((socket) => {
     socket.on('error', () => undefined);
     socket.end(`${name} ${socket.remoteAddress}`);
-  }).listen(Number(port), '0.0.0.0');
-  const udp = createSocket('udp4');
+  }).listen(Number(port), host);
+  const udp = createSocket(host.includes(':') ? 'udp6' : 'udp4');
   udp.on('message', (_, { address, port }) => udp.send(`${name} ${address}`, port, address));
   udp.bind(Number(port), () => process.stdout.write('ready\n'));
 } else {
   const [transport, address = '', port, times] = args;
-  const socket = createSocket('udp4').bind(0);
+  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4').bind(0);
   for (let i = 0; i < Number(times); i += 1) {
     const answer = await (transport === 'tcp' ? askTcp(address, Number(port)) : askUdp(address, Number(port)));
     process.stdout.write(`${answer}\n`);

@@ -9,10 +9,6 @@ import type { Node } from '../../src/api/objects.ts';
 import { createInformer } from '../../src/client/informer.ts';
 import { nodes } from '../../src/client/resources.ts';
 import { silentLog } from '../../src/process/log.ts';
-import { createIptables } from '../../src/host/iptables.ts';
-import { createNetLinks } from '../../src/host/net-links.ts';
-import { createVxlan } from '../../src/host/net-vxlan.ts';
-import { createNft } from '../../src/host/nft.ts';
 import { runPodNetwork } from '../../src/network/pod-network.ts';
 import { createFakeApiClient } from '../fake/api-client.ts';
 import { canMakeNamespaces, NetworkNamespace } from '../fake/network-namespace.ts';
@@ -79,10 +75,7 @@ void t.test('runPodNetwork() on three nodes', { skip, timeout: 60_000 }, async (
       onGateway: (address: string) => gateways.push(address),
       rulesLost,
       log: silentLog,
-      links: createNetLinks(one.prefix),
-      vxlan: createVxlan(one.prefix),
-      nft: createNft(one.prefix),
-      iptables: createIptables(one.prefix),
+      commandPrefix: one.prefix,
       cniConfigPath: join(folder, `${name}.conflist`),
     };
     running.push(runPodNetwork(options, stop.signal));

@@ -1,6 +1,7 @@
 import { isCidr } from '../address.ts';
 import type { FieldError } from '../field-error.ts';
 import { duplicate, forbiddenField, invalid, notSupported, required } from '../field-error.ts';
+import { withoutPlannedCidr } from '../ipv6-plan.ts';
 import type { Node, Taint } from '../objects.ts';
 import { hasFamilyTwice } from './ip.ts';
 import { labelValue, qualifiedName } from './names.ts';
@@ -63,7 +64,9 @@ export function validateNodeUpdate(node: Node, old: Node): FieldError[] {
   const spec = node.spec ?? {};
   const before = old.spec ?? {};
   const errors: FieldError[] = [];
-  if ((before.podCIDRs ?? []).length > 0 && !sameJson(spec.podCIDRs, before.podCIDRs))
+  // Beyond upstream: the network that follows from `ipv6Prefix` comes and goes with that setting.
+  const [now, was] = [withoutPlannedCidr(spec.podCIDRs ?? []), withoutPlannedCidr(before.podCIDRs ?? [])];
+  if (was.length > 0 && !sameJson(now, was))
     errors.push(forbiddenField('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid'));
   if (before.providerID && spec.providerID !== before.providerID)
     errors.push(forbiddenField('spec.providerID', 'node updates may not change providerID except from "" to valid'));

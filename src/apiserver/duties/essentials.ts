@@ -1,4 +1,3 @@
-import { canonicalCidr } from '../../api/address.ts';
 import type { KubeObject, Namespace, PriorityClass, ServiceCIDR } from '../../api/objects.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { SYSTEM_PRIORITIES } from '../../api/validation/policy.ts';
@@ -40,18 +39,22 @@ export async function ensureEssentials(registry: RegistryAccess, service: Kubern
     await ensure(registry, 'priorityclasses.scheduling.k8s.io', priorityClass);
   }
   await ensure(registry, 'services', kubernetesService(service));
-  await ensureRange(registry, service.range);
+  await ensureRange(registry, service.ranges);
 }
 
 /** Says where Services get their addresses: kube-apiserver, in our place, gives none before (defaultservicecidr). */
-async function ensureRange(registry: RegistryAccess, configured: string): Promise<void> {
-  const range = canonicalCidr(configured);
+async function ensureRange(registry: RegistryAccess, ranges: readonly string[]): Promise<void> {
   const name = DEFAULT_RANGE;
   const apiVersion = 'networking.k8s.io/v1';
-  const wanted: ServiceCIDR = { apiVersion, kind: 'ServiceCIDR', metadata: { name }, spec: { cidrs: [range] } };
+  const wanted: ServiceCIDR = { apiVersion, kind: 'ServiceCIDR', metadata: { name }, spec: { cidrs: [...ranges] } };
   await ensure(registry, RANGES, wanted);
   const found = await registry.get<ServiceCIDR>(RANGES, '', name, { freshness: 'cache' }).catch(() => undefined);
-  if (found === undefined || found.status?.conditions !== undefined || found.spec?.cidrs?.join() !== range) return;
+  const present = found?.spec?.cidrs?.join();
+  if (ranges.length === 2 && present === ranges[0]) {
+    const widen = (current: ServiceCIDR): ServiceCIDR => ({ ...current, spec: { cidrs: [...ranges] } });
+    await registry.update<ServiceCIDR>(RANGES, '', name, widen).catch(ignoring('NotFound'));
+  }
+  if (found?.status?.conditions !== undefined || present !== ranges.join()) return;
   const ready = { type: 'Ready', status: 'True', reason: '', message: 'Kubernetes default Service CIDR is ready' };
   const say = (current: ServiceCIDR): ServiceCIDR => ({
     ...current,

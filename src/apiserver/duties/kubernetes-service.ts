@@ -7,9 +7,9 @@ const NAMESPACE = 'default';
 const NAME = 'kubernetes';
 
 export interface KubernetesServiceOptions {
-  /** Where Services get their addresses, as `10.96.0.0/12`. */
-  readonly range: string;
-  /** First address of the range. */
+  /** Where Services get their addresses, as `10.96.0.0/12`: one range, or one of each family. */
+  readonly ranges: readonly string[];
+  /** First address of the first range. */
   readonly clusterIp: string;
   /** Port that the API servers listen on. */
   readonly port: number;

@@ -1,17 +1,19 @@
+import { canonicalIp, type IpFamily } from '../../api/address.ts';
 import type { Service, ServiceSpec } from '../../api/objects.ts';
-import { type FieldError, invalid, invalidObject } from '../../api/field-error.ts';
+import { invalid, invalidObject } from '../../api/field-error.ts';
 import type { ServiceRange } from '../../api/service-range.ts';
 import type { Reservation, StrategyContext } from '../registry/strategy.ts';
 import type { ClusterIpAllocator, Holder } from './cluster-ip-allocator.ts';
 import type { NodePortAllocator } from './node-port-allocator.ts';
+import { chooseFamilies } from './service-families.ts';
 import { readyRanges } from './service-ranges.ts';
 import { addressesOf, needsClusterIp, needsHealthCheckPort, needsNodePorts, nodePortsOf } from './service-fields.ts';
 
 /** What Services are given addresses and ports from. */
 export interface ServiceAllocators {
   readonly addresses: ClusterIpAllocator;
-  /** The range that this server was started with, for as long as no ServiceCIDR says it. */
-  readonly range: ServiceRange;
+  /** The ranges that this server was started with. Services can have their families, and get the first by default. */
+  readonly ranges: readonly ServiceRange[];
   readonly ports: NodePortAllocator;
 }
 
@@ -40,7 +42,7 @@ export async function allocate(
     for (const step of undo.splice(0)) await step();
   };
   try {
-    if (needsClusterIp(spec)) await allocateAddress(service, before, { allocators, context, holder, undo });
+    if (needsClusterIp(spec)) await allocateAddresses(service, before, { allocators, context, holder, undo });
     await allocatePorts(service, before, { allocators, context, holder, undo });
   } catch (error) {
     await rollback();
@@ -77,66 +79,45 @@ interface Allocation {
   readonly undo: (() => Promise<void>)[];
 }
 
-async function allocateAddress(service: Service, before: ServiceSpec, allocation: Allocation): Promise<void> {
+async function allocateAddresses(service: Service, before: ServiceSpec, allocation: Allocation): Promise<void> {
   const spec = service.spec ?? {};
-  const { allocators, context, holder, undo } = allocation;
-  const { addresses } = allocators;
-  chooseFamilies(service, before);
+  const configured = allocation.allocators.ranges.map(({ family }) => family);
+  const families = chooseFamilies(service, before, configured);
   if (spec.clusterIP === 'None') {
     spec.clusterIPs = ['None'];
     return;
   }
-  const wanted = spec.clusterIP ?? '';
-  if (wanted !== '' && addressesOf(before).includes(wanted)) return;
-  const ranges = await readyRanges(context.registry, allocators.range);
+  const addresses = (spec.clusterIPs ?? []).map((address) => canonicalIp(address) ?? address);
+  for (const [i, family] of families.entries()) {
+    const wanted = addresses[i] ?? '';
+    if (!addressesOf(before).includes(wanted))
+      addresses[i] = await takeAddress(service, { family, wanted }, allocation);
+  }
+  spec.clusterIP = canonicalIp(spec.clusterIP ?? '') ?? addresses[0] ?? '';
+  spec.clusterIPs = addresses;
+}
+
+/** Takes the wanted address, or any of the family when that is empty. */
+async function takeAddress(
+  service: Service,
+  { family, wanted }: { readonly family: IpFamily; readonly wanted: string },
+  { allocators, context, holder, undo }: Allocation,
+): Promise<string> {
+  const { addresses } = allocators;
+  const ranges = (await readyRanges(context.registry, allocators.ranges)).filter((range) => range.family === family);
   if (wanted !== '' && !ranges.some((range) => range.includes(wanted)))
     throw refused(service, wanted, 'the provided network does not match the current range');
   if (context.isDryRun) {
     if (wanted !== '' && !(await addresses.isFree(wanted, context.signal)))
       throw refused(service, wanted, 'provided IP is already allocated');
     // As upstream, a dry run shows the range's own address, which no Service ever gets.
-    spec.clusterIP = wanted || (ranges[0] ?? allocators.range).at(0);
-    spec.clusterIPs = [spec.clusterIP];
-    return;
+    return wanted || ([...ranges, ...allocators.ranges].find((range) => range.family === family)?.at(0) ?? '');
   }
   const taken = wanted === '' ? await addresses.takeAny(ranges, holder, context.signal) : wanted;
   const how = wanted === '' ? 'new' : await addresses.take(wanted, holder, context.signal);
   if (how === 'taken') throw refused(service, wanted, 'provided IP is already allocated');
   if (how === 'new') undo.push(() => addresses.release(taken, holder, NEVER_ABORTED));
-  spec.clusterIP = taken;
-  spec.clusterIPs = [taken];
-}
-
-/**
- * Sets families and policy as upstream's initIPFamilyFields does where the service range is IPv4: a Service that must have
- * IPv6 cannot be. A headless one without a selector is given no addresses by anybody: it is of both families unless it
- * says otherwise.
- */
-function chooseFamilies({ metadata, spec = {} }: Service, before: ServiceSpec): void {
-  const isManual = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
-  spec.ipFamilyPolicy ??= before.ipFamilyPolicy ?? (isManual ? 'RequireDualStack' : 'SingleStack');
-  const policy = spec.ipFamilyPolicy;
-  const families = spec.ipFamilies ?? [];
-  const errors: FieldError[] = [];
-  if (policy === 'SingleStack' && families.length === 2)
-    errors.push(
-      invalid(
-        'spec.ipFamilyPolicy',
-        policy,
-        "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified",
-      ),
-    );
-  if (!isManual) {
-    if (policy === 'RequireDualStack')
-      errors.push(invalid('spec.ipFamilyPolicy', policy, 'this cluster is not configured for dual-stack services'));
-    for (const [i, family] of families.entries())
-      if (family !== 'IPv4') errors.push(invalid(`spec.ipFamilies[${i}]`, family, 'not configured on this cluster'));
-  }
-  if (errors.length > 0) throw invalidObject('Service', metadata?.name ?? '', errors);
-  const [first = 'IPv4', second] = families;
-  const alternative = first === 'IPv4' ? 'IPv6' : 'IPv4';
-  const other = second ?? (isManual && policy !== 'SingleStack' ? alternative : undefined);
-  spec.ipFamilies = other === undefined ? [first] : [first, other];
+  return taken;
 }
 
 function refused(service: Service, address: string, why: string): Error {

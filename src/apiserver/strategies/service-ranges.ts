@@ -13,9 +13,13 @@ export const DEFAULT_RANGE = 'kubernetes';
  */
 export async function readyRanges(
   registry: RegistryAccess,
-  configured: ServiceRange,
+  configured: readonly ServiceRange[],
 ): Promise<readonly ServiceRange[]> {
   const all = await registry.list<ServiceCIDR>('servicecidrs.networking.k8s.io', '', { freshness: 'cache' });
   const ready = all.filter((range) => isConditionTrue(range, 'Ready') && !isDeleting(range)).flatMap(rangesOf);
-  return all.some(({ metadata }) => metadata?.name === DEFAULT_RANGE) ? ready : [configured, ...ready];
+  const stored = all.find(({ metadata }) => metadata?.name === DEFAULT_RANGE);
+  if (stored === undefined) return [...configured, ...ready];
+  // The object cannot follow a change of the second range.
+  const [, second] = configured;
+  return second === undefined || stored.spec?.cidrs?.includes(second.cidr) === true ? ready : [second, ...ready];
 }

@@ -87,7 +87,11 @@ function registerApiServer(program: Command): void {
     .requiredOption('--service-account-signing-key-file <file>', 'key that signs tokens')
     .option('--service-account-key-file <files...>', 'further keys whose tokens are believed', [])
     .option('--api-audiences <names>', 'audiences of the API server, separated by commas')
-    .option('--service-cluster-ip-range <cidr>', 'addresses of Services', '10.96.0.0/12')
+    .option(
+      '--service-cluster-ip-range <cidr>',
+      'addresses of Services; an IPv6 range may follow after a comma',
+      '10.96.0.0/12',
+    )
     .option('--kubelet-client-certificate <file>', 'identity towards kubelets')
     .option('--kubelet-client-key <file>', 'its key')
     .option('--kubelet-certificate-authority <file>', 'authority of kubelets')

@@ -1,4 +1,5 @@
-import { addressAt, parseNetwork } from '../../api/address.ts';
+import { addressAt, familyOf, parseNetwork } from '../../api/address.ts';
+import { podIpv6Cidr, withoutPlannedCidr } from '../../api/ipv6-plan.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { Node } from '../../api/objects.ts';
 import { referenceTo } from '../../client/event-recorder.ts';
@@ -9,13 +10,18 @@ import { type CreateController, keyOf, queuedController, queueEach } from '../co
 /** Bits of a board's own pod network within the cluster's. */
 const NODE_PREFIX = 24;
 
-/** Gives each Node the first free /24 of the cluster's pod network. */
-export function createNodeIpamController(clusterCidr: string): CreateController {
+/** Gives each Node the first free /24 of the cluster's pod network, and with an IPv6 prefix the /64 that follows from it. */
+export function createNodeIpamController(clusterCidr: string, ipv6Prefix?: string): CreateController {
   return (context) => {
     const informer = context.informers.of(nodes);
     const recorder = context.recorder('cidrAllocator');
     /** Given but perhaps not in the cache yet, by node. */
     const given = new Map<string, string>();
+    const withIpv6 = (cidrs: readonly string[]): readonly string[] => {
+      const [first = '', second] = cidrs;
+      const isWanted = ipv6Prefix !== undefined && second === undefined && familyOf(first) === 'IPv4';
+      return isWanted ? [first, podIpv6Cidr(ipv6Prefix, first)] : cidrs;
+    };
     const controller = queuedController({
       name: 'node-ipam',
       context,
@@ -32,7 +38,16 @@ export function createNodeIpamController(clusterCidr: string): CreateController 
       reconcile: async (name, signal) => {
         const node = informer.lister.get('', name);
         if (node === undefined) given.delete(name);
-        if (node === undefined || isDeleting(node) || (node.spec?.podCIDR ?? '') !== '') return;
+        if (node === undefined || isDeleting(node)) return;
+        const write = async (podCIDRs: readonly string[]): Promise<void> => {
+          const body = { spec: { podCIDR: podCIDRs[0], podCIDRs } };
+          await context.client.patch(nodes, { namespace: '', name }, { type: 'merge', body }, { signal });
+        };
+        const present = [...new Set(podCidrs(node))].filter((cidr) => cidr !== '');
+        if (present.length > 0) {
+          const wanted = withIpv6(withoutPlannedCidr(present));
+          return wanted.join() === present.join() ? undefined : write(wanted);
+        }
         const taken = [...informer.lister.list().flatMap(podCidrs), ...given.values()];
         const podCIDR = given.get(name) ?? firstFreeCidr(clusterCidr, taken);
         if (podCIDR === undefined) {
@@ -45,8 +60,7 @@ export function createNodeIpamController(clusterCidr: string): CreateController 
           throw new Error(`no pod network is free in ${clusterCidr}`);
         }
         given.set(name, podCIDR);
-        const body = { spec: { podCIDR, podCIDRs: [podCIDR] } };
-        await context.client.patch(nodes, { namespace: '', name }, { type: 'strategic', body }, { signal });
+        await write(withIpv6([podCIDR]));
       },
     });
     return { run: async (signal) => runTogether([controller, recorder], signal) };

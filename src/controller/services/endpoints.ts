@@ -134,7 +134,7 @@ export function endpointsOf(service: Service, matching: readonly Pod[]): Endpoin
 function subsetsOf(service: Service, matching: readonly Pod[]): EndpointSubset[] {
   const groups = new Map<string, { ports: EndpointPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }>();
   for (const pod of matching) {
-    const address = addressOf(pod, 'IPv4');
+    const address = addressOf(pod, service.spec?.ipFamilies?.[0] || 'IPv4');
     if (address === undefined) continue;
     const found = endpointPorts(service, pod);
     // A pod that has none of the named ports serves nothing here.

@@ -1,8 +1,8 @@
-import { isIpv4 } from '../../api/address.ts';
+import { canonicalIp, familyOf, type IpFamily, isIp, isIpv4, isUnicastIpv6 } from '../../api/address.ts';
 import { assignedAddresses, LOAD_BALANCER_CLASS } from '../../api/load-balancer.ts';
 import type { Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';
-import { type AddressPool, poolAddresses, poolHolds } from '../../api/address-pool.ts';
+import { type AddressPool, poolAddresses, poolHolds, poolOfFamily } from '../../api/address-pool.ts';
 import { keyOf } from '../controller.ts';
 
 /** What a Service asks for. */
@@ -42,12 +42,15 @@ export function isOurs({ spec }: Service): boolean {
 }
 
 /** What the Service asks for, in any of the ways in which people write it. */
-export function wishOf({ metadata, spec }: Service): AddressWish {
+export function wishOf({ metadata, spec }: Service, family: IpFamily = 'IPv4'): AddressWish {
   const first = (names: readonly string[]): string | undefined =>
     names.map((name) => metadata?.annotations?.[name]?.trim()).find((value) => value !== undefined && value !== '');
   const listed = (first(ADDRESS_ANNOTATIONS) ?? spec?.loadBalancerIP ?? '').split(',').map((one) => one.trim());
-  // A pair for two families holds one address that we serve.
-  const address = listed.find(isIpv4) ?? listed.find((one) => one !== '');
+  const isOf = (text: string, families: readonly string[]): boolean => isIp(text) && families.includes(familyOf(text));
+  // Without one of this family, a text that none of the Service's families can use is the wish, and is refused.
+  const text =
+    listed.find((one) => isOf(one, [family])) ?? listed.find((one) => one !== '' && !isOf(one, spec?.ipFamilies ?? []));
+  const address = text === undefined ? undefined : (canonicalIp(text) ?? text);
   const [sharingKey, pool] = [first(SHARING_ANNOTATIONS), first(POOL_ANNOTATIONS)];
   return {
     ...(address === undefined ? {} : { address }),
@@ -56,17 +59,22 @@ export function wishOf({ metadata, spec }: Service): AddressWish {
   };
 }
 
-/** The addresses that the Service may have, the one that it has first. */
-export function planAddress(service: Service, context: AddressContext): AddressPlan {
-  const { pool, reserved } = context;
-  const wish = wishOf(service);
+/** The addresses of one family that the Service may have, the one that it has first. */
+export function planAddress(service: Service, context: AddressContext, family: IpFamily = 'IPv4'): AddressPlan {
+  const [pool, { reserved }] = [poolOfFamily(context.pool, family), context];
+  const wish = wishOf(service, family);
   const others = context.services.filter((other) => keyOf(other) !== keyOf(service));
   const users = usersByAddress(others);
   const isFree = (address: string): boolean =>
-    !reserved.has(address) && (users.get(address) ?? []).every((other) => mayShare(service, other));
+    !reserved.has(address) && (users.get(address) ?? []).every((other) => mayShare(service, other, family));
+  if (wish.address !== undefined && !isUsable(wish.address, family))
+    return { reason: 'AddressNotUsable', why: `"${wish.address}" is not an ${family} address that a Service can have` };
   if (wish.address !== undefined) return planFixed(service, wish.address, { users, reserved });
   if (pool.ranges.length === 0)
-    return { reason: 'NoAddressPool', why: 'nobody has said which addresses Services may have' };
+    return {
+      reason: 'NoAddressPool',
+      why: `nobody has said which ${family === 'IPv4' ? '' : 'IPv6 '}addresses Services may have`,
+    };
   const own = assignedAddresses(service).filter((address) => poolHolds(pool, address) && isFree(address));
   const shared =
     wish.sharingKey === undefined ? [] : [...users.keys()].filter((one) => poolHolds(pool, one) && isFree(one));
@@ -81,16 +89,18 @@ export function planAddress(service: Service, context: AddressContext): AddressP
 /** Somebody on the network may have an address that no Service has; this many in a row are no accident. */
 const ADDRESSES_TRIED_MAX = 32;
 
+function isUsable(address: string, family: IpFamily): boolean {
+  return family === 'IPv4' ? isIpv4(address) && address !== '0.0.0.0' : isUnicastIpv6(address);
+}
+
 function planFixed(
   service: Service,
   address: string,
   { users, reserved }: { users: ReadonlyMap<string, readonly Service[]>; reserved: ReadonlyMap<string, string> },
 ): AddressPlan {
-  if (!isIpv4(address) || address === '0.0.0.0')
-    return { reason: 'AddressNotUsable', why: `"${address}" is not an IPv4 address that a Service can have` };
   const owner = reserved.get(address);
   if (owner !== undefined) return { reason: 'AddressNotUsable', why: `${address} is ${owner}` };
-  const rival = users.get(address)?.find((other) => !mayShare(service, other));
+  const rival = users.get(address)?.find((other) => !mayShare(service, other, familyOf(address)));
   if (rival === undefined) return { addresses: [address] };
   return { reason: 'AddressInUse', why: `${address} belongs to the Service ${keyOf(rival)}, which does not share it` };
 }
@@ -109,8 +119,8 @@ function usersByAddress(services: readonly Service[]): ReadonlyMap<string, reado
  * Two Services share an address when both ask for that, their ports differ, and one board can serve both: with client
  * addresses kept, only one that has pods of both.
  */
-function mayShare(one: Service, other: Service): boolean {
-  const [a, b] = [wishOf(one), wishOf(other)];
+function mayShare(one: Service, other: Service, family: IpFamily): boolean {
+  const [a, b] = [wishOf(one, family), wishOf(other, family)];
   const bothAsk =
     (a.sharingKey !== undefined && a.sharingKey === b.sharingKey) ||
     (a.address !== undefined && a.address === b.address);

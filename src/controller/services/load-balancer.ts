@@ -1,4 +1,5 @@
-import { ADDRESS_ASSIGNED, addressAssigned, assignedAddresses, NETWORK_SETTINGS } from '../../api/load-balancer.ts';
+import { familyOf, type IpFamily } from '../../api/address.ts';
+import { addressAssigned, assignedAddresses, isAssignment, NETWORK_SETTINGS } from '../../api/load-balancer.ts';
 import { type HomeNetworks, withMovedAddresses } from '../../api/moved-address.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { Service } from '../../api/objects.ts';
@@ -40,6 +41,7 @@ const ASK_AGAIN_MS = 1000;
 const SAY_AGAIN_MS = 10 * 60_000;
 /** An address that somebody on the network has may come free; MetalLB may have a pool now, or none any more. */
 const LOOK_AGAIN_MS = 60_000;
+const POOL_EXAMPLES = { IPv4: '192.168.1.200-192.168.1.219', IPv6: 'fd00::200-fd00::219' } as const;
 const METALLB_POOLS = '/apis/metallb.io/v1beta1/ipaddresspools';
 
 /** Gives LoadBalancer Services their addresses. The boards, which read them in the Service's status, answer for them. */
@@ -77,7 +79,11 @@ export function createLoadBalancerController(surroundings: AddressSurroundings):
         // An address that another Service gives up or now shares may be the one that a Service waits for.
         informer.onChange((before) => {
           if (before?.spec?.type === 'LoadBalancer')
-            queueBalanced(informer.lister, queue, (service) => assignedAddresses(service).length === 0);
+            queueBalanced(
+              informer.lister,
+              queue,
+              (service) => assignedAddresses(service).length < (service.spec?.ipFamilies?.length ?? 1),
+            );
         });
       },
       reconcile: async (key, signal, queue) => addresses.reconcile(key, signal, queue),
@@ -119,17 +125,29 @@ class ServiceAddresses {
     const service = this.#context.informers.of(services).lister.get(namespace, name);
     this.#warnOfConflicts(key, service, queue);
     if (service === undefined || isDeleting(service) || !isOurs(service)) return this.#waiting.say(key, []);
-    const [current] = assignedAddresses(service);
-    const hasOthers = current === undefined && (service.status?.loadBalancer?.ingress ?? []).length > 0;
-    if (hasOthers) return this.#waiting.say(key, []);
-    if (current === undefined && (await this.#isLeftToMetallb(service, signal))) {
+    const current = assignedAddresses(service);
+    if (current.length === 0 && (service.status?.loadBalancer?.ingress ?? []).length > 0)
+      return this.#waiting.say(key, []); // another load balancer's
+    if (current.length === 0 && (await this.#isLeftToMetallb(service, signal))) {
       this.#sayLeft(key, service);
       return queue.addAfter(key, LOOK_AGAIN_MS);
     }
-    const plan = this.#plan(service);
-    const address = 'addresses' in plan ? await this.#choose(plan.addresses, current, signal) : undefined;
-    if (address !== current) await this.#write(service, address, signal);
-    if (address !== undefined) return this.#waiting.say(key, []);
+    const choices = [];
+    for (const family of service.spec?.ipFamilies?.filter((one) => one !== '') ?? (['IPv4'] as const)) {
+      const plan = this.#plan(service, family);
+      const own = current.find((address) => familyOf(address) === family);
+      choices.push({
+        plan,
+        address: 'addresses' in plan ? await this.#choose(plan.addresses, own, signal) : undefined,
+      });
+    }
+    const addresses = choices.flatMap(({ address }) => address ?? []);
+    if (addresses.join() !== current.join()) await this.#write(service, addresses, signal);
+    // A Service that only prefers two families is content with the one that has a pool.
+    const isContent = addresses.length > 0 && service.spec?.ipFamilyPolicy === 'PreferDualStack';
+    const plan = choices.find((one) => one.address === undefined)?.plan;
+    if (plan === undefined || (isContent && 'reason' in plan && plan.reason === 'NoAddressPool'))
+      return this.#waiting.say(key, []);
     const [reason, why] = 'addresses' in plan ? await this.#taken(plan.addresses, signal) : [plan.reason, plan.why];
     const about = referenceTo(service, 'v1', 'Service');
     this.#waiting.say(key, [{ about, type: 'Warning', reason, message: `No address: ${why}` }]);
@@ -151,7 +169,7 @@ class ServiceAddresses {
     queue.addAfter(key, SAY_AGAIN_MS);
   }
 
-  #plan(service: Service): AddressPlan {
+  #plan(service: Service, family: IpFamily): AddressPlan {
     const { informers } = this.#context;
     const reserved = new Map(
       [...this.#surroundings.apiNames].map((address) => [address, 'the address of the Kubernetes API']),
@@ -166,13 +184,13 @@ class ServiceAddresses {
       pool,
       services: informers.of(services).lister.list().map(moved),
       reserved,
-    });
+    }, family);
     if ('addresses' in plan || plan.reason !== 'NoAddressPool') return plan;
     const { namespace, name } = NETWORK_SETTINGS;
     const how = `set loadBalancer in bramble.yaml and run bramble apply, or ${POOL_SETTING} in the ConfigMap ${namespace}/${name}`;
     const wrong =
       pool.wrong.length === 0 ? '' : ` (${pool.wrong.map((one) => `"${one}"`).join(', ')} is no range of addresses)`;
-    return { ...plan, why: `${plan.why}${wrong}: ${how}, for instance to 192.168.1.200-192.168.1.219` };
+    return { ...plan, why: `${plan.why}${wrong}: ${how}, for instance to ${POOL_EXAMPLES[family]}` };
   }
 
   #pool(name: string | undefined): AddressPool {
@@ -231,20 +249,20 @@ class ServiceAddresses {
     this.#waiting.say(key, [{ about, type: 'Warning', reason: 'LeftToMetalLB', message }]);
   }
 
-  async #write(service: Service, address: string | undefined, signal: AbortSignal): Promise<void> {
+  async #write(service: Service, addresses: readonly string[], signal: AbortSignal): Promise<void> {
     const { client, clock, informers, log } = this.#context;
-    const others = (service.status?.conditions ?? []).filter(({ type }) => type !== ADDRESS_ASSIGNED);
+    const others = (service.status?.conditions ?? []).filter((condition) => !isAssignment(condition));
     const status =
-      address === undefined
+      addresses.length === 0
         ? { loadBalancer: {}, conditions: others }
         : {
-            loadBalancer: { ingress: [{ ip: address, ipMode: 'VIP' }] },
-            conditions: [...others, addressAssigned(address, rfc3339(clock.nowMs()))],
+            loadBalancer: { ingress: addresses.map((ip) => ({ ip, ipMode: 'VIP' })) },
+            conditions: [...others, ...addresses.map((address) => addressAssigned(address, rfc3339(clock.nowMs())))],
           };
     const written = await client.update(services, { ...service, status }, { subresource: 'status', signal });
     this.#writes.wrote('', written, informers.of(services));
-    log.info('address of a Service', { service: keyOf(service), address: address ?? 'none' });
-    if (address !== undefined)
+    log.info('address of a Service', { service: keyOf(service), address: addresses.join() || 'none' });
+    for (const address of addresses)
       this.#recorder.record(
         referenceTo(service, 'v1', 'Service'),
         'Normal',

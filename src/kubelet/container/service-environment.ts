@@ -28,7 +28,7 @@ export function serviceEnvironment(services: readonly Service[], master: Service
 function addLinks(result: Map<string, string>, service: Service, name: string, ip: string): void {
   const host = ip.includes(':') ? `[${ip}]` : ip;
   for (const [index, { port, protocol = 'TCP' }] of (service.spec?.ports ?? []).entries()) {
-    const url = `${protocol.toLowerCase()}://${host}:${port}`;
+    const url = `${protocol.toLowerCase()}://${host.includes(':') ? `[${host}]` : host}:${port}`;
     const prefix = `${name}_PORT_${port}_${protocol.toUpperCase()}`;
     if (index === 0) result.set(`${name}_PORT`, url);
     result.set(prefix, url);

@@ -1,4 +1,4 @@
-import { holds, isIpv4, type Network, parseNetwork } from '../../api/address.ts';
+import { holds, isIp, type Network, parseNetwork } from '../../api/address.ts';
 import type { DnsRecord } from './packet.ts';
 import { addressOfReverseName, reverseName } from './reverse-name.ts';
 import type { HeadlessEndpoint, NamedPort, ServiceRecord } from './service-record.ts';
@@ -224,7 +224,7 @@ function portsOf(record: ServiceRecord): readonly NamedPort[] {
 function podName(name: string, type: string, rest: readonly string[]): ZoneAnswer {
   const [namespace, label, ...more] = rest;
   if (namespace === undefined || (label === undefined && more.length === 0)) return NO_DATA;
-  const ip = label?.replaceAll('-', '.') ?? '';
-  if (more.length > 0 || !isIpv4(ip)) return NO_NAME;
+  const ip = ['.', ':'].map((separator) => label?.replaceAll('-', separator) ?? '').find(isIp);
+  if (more.length > 0 || ip === undefined) return NO_NAME;
   return addresses(name, type, [ip]);
 }

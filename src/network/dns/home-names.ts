@@ -24,7 +24,9 @@ export class HomeNames {
   lookup(name: string, type: string): readonly DnsRecord[] | undefined {
     const addresses = this.#records.get(name.toLowerCase()) ?? this.#announced?.addressesOf(name.toLowerCase());
     if (addresses === undefined) return undefined;
-    return type === 'A' || type === 'ANY' ? addresses.map((data) => ({ type: 'A', name, ttl: TTL, data })) : [];
+    return addresses
+      .map((data): DnsRecord => ({ type: isIpv4(data) ? 'A' : 'AAAA', name, ttl: TTL, data }))
+      .filter((record) => type === 'ANY' || record.type === type);
   }
 
   /** Resolvers of the longest domain that the name is of; undefined when the board's own are to be asked. */

@@ -34,6 +34,7 @@ export interface DnsOptions {
   readonly clusterDomain?: string;
   readonly clusterCidr: string;
   readonly serviceCidr: string;
+  readonly ipv6Prefix?: string | undefined;
   /** Resolvers for all other names; those of /etc/resolv.conf unless set. */
   readonly resolvers?: () => Promise<readonly Resolver[]>;
   readonly log: Log;
@@ -65,7 +66,11 @@ export async function runDns(options: DnsOptions, signal: AbortSignal): Promise<
   const { listenAddress, port = DNS_PORT, log, clock = systemClock, healthAddress = HEALTH_ADDRESS } = options;
   const zone = new ClusterZone({
     domain: options.clusterDomain ?? DOMAIN,
-    ownCidrs: [options.clusterCidr, options.serviceCidr],
+    ownCidrs: [
+      options.clusterCidr,
+      options.serviceCidr,
+      ...(options.ipv6Prefix === undefined ? [] : [options.ipv6Prefix]),
+    ],
     dnsService: DNS_SERVICE,
   });
   const resolvers = options.resolvers ?? createResolvConf(RESOLV_CONF, () => ownAddresses(options));

@@ -1,3 +1,4 @@
+import { isIpv4 } from '../../api/address.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import type { NetLinks } from '../../host/net-links.ts';
@@ -102,7 +103,9 @@ export class AddressHolder {
   async #yield(address: string, signal: AbortSignal): Promise<void> {
     const { device, links, clock, log } = this.#options;
     for (let i = 0; !signal.aborted; i += 1) {
-      if (i % (RENEW_MS / LOOK_MS) === 0) await this.#put(address, signal);
+      // The kernel drops another's answer for an IPv6 address that it has itself.
+      if (!isIpv4(address)) await this.#remove(address);
+      else if (i % (RENEW_MS / LOOK_MS) === 0) await this.#put(address, signal);
       const mac = await links.whoHas(address, device, signal);
       if (signal.aborted) return;
       if (mac !== undefined) {
@@ -110,6 +113,7 @@ export class AddressHolder {
         this.#held.delete(address);
         return this.#remove(address);
       }
+      if (!isIpv4(address)) await this.#put(address, signal);
       await pause(clock, LOOK_MS, signal);
     }
   }

@@ -1,20 +1,21 @@
-import { connectionState, destinationAddress, transportProtocol } from '../../nft/expression.ts';
+import { connectionState, destinationAddress, type Family, transportProtocol } from '../../nft/expression.ts';
 import { differs, equals, has, isIn, reject, rejectTcp } from '../../nft/statement.ts';
-import type { Table } from '../../nft/table.ts';
+import { addressType, type Table } from '../../nft/table.ts';
 
 const ADDRESSES = 'addresses';
 const FILTER = 0;
+const ICMP = { ip: 'icmp', ip6: 58 } as const;
 
 /**
  * The table that closes the board itself at the addresses that it answers for: its sshd is no Service. What belongs to a
  * Service has another destination by the time it comes here.
  */
-export function addressTable(addresses: readonly string[]): Table {
-  const isNewHere = [isIn(destinationAddress('ip'), ADDRESSES), has(connectionState, 'new')];
+export function addressTable(addresses: readonly string[], family: Family): Table {
+  const isNewHere = [isIn(destinationAddress(family), ADDRESSES), has(connectionState, 'new')];
   return {
-    family: 'ip',
+    family,
     name: 'bramble-load-balancer',
-    sets: new Map([[ADDRESSES, { type: ['ipv4_addr'] }]]),
+    sets: new Map([[ADDRESSES, { type: [addressType(family)] }]]),
     elements: new Map([[ADDRESSES, new Map(addresses.map((address) => [address, null]))]]),
     chains: new Map([
       [
@@ -23,7 +24,7 @@ export function addressTable(addresses: readonly string[]): Table {
           hook: { type: 'filter', hook: 'input', priority: FILTER },
           rules: [
             { statements: [...isNewHere, equals(transportProtocol, 'tcp'), rejectTcp] },
-            { statements: [...isNewHere, differs(transportProtocol, 'icmp'), reject('ip')] },
+            { statements: [...isNewHere, differs(transportProtocol, ICMP[family]), reject(family)] },
           ],
         },
       ],

@@ -1,4 +1,4 @@
-import { holds } from '../../api/address.ts';
+import { familyOf, holds, type IpFamily, isIpv4, isIpv6 } from '../../api/address.ts';
 import { assignedAddresses, localNames, nameHolders } from '../../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';
@@ -29,19 +29,27 @@ const SERVICE_NAME = 'kubernetes.io/service-name';
 export function planHolders(
   services: readonly Service[],
   slicesOf: (namespace: string) => readonly EndpointSlice[],
-  boards: readonly string[],
+  all: readonly string[],
+  withIpv6: readonly string[] = [],
 ): readonly PlannedAddress[] {
   const users = new Map<string, Service[]>();
   for (const service of services)
     for (const address of assignedAddresses(service)) users.set(address, [...(users.get(address) ?? []), service]);
   return Array.from(users, ([address, own]) => {
+    const family = familyOf(address);
+    const boards = family === 'IPv4' ? all : withIpv6;
     const local = own
       .filter(({ spec }) => spec?.externalTrafficPolicy === 'Local')
-      .map((service) => boardsWithEndpoints(service, slicesOf(service.metadata?.namespace ?? '')));
+      .map((service) => boardsWithEndpoints(service, slicesOf(service.metadata?.namespace ?? ''), family));
     const able = boards.filter((board) => local.every((some) => some.has(board)));
     // Without any pod there is nothing to choose by: somebody still answers for the address, if not at its ports.
     return { address, boards: ranked(address, able.length > 0 ? able : boards), services: own };
   });
+}
+
+/** Whether the board has IPv6 switched on. */
+export function hasIpv6(node: Node | undefined): boolean {
+  return node?.status?.addresses?.some(({ type, address }) => type === 'InternalIP' && isIpv6(address)) === true;
 }
 
 /** Whether its owner wants the board to answer for no addresses. */
@@ -61,7 +69,7 @@ export function candidates(nodes: readonly Node[], own: OwnNetwork): ReadonlyMap
   return new Map((wanted.length > 0 ? wanted : near).map(({ name, address }) => [name, address]));
 }
 
-/** The held addresses by their names in the home's network. */
+/** The held IPv4 addresses by their names in the home's network. */
 export function namesOf(
   held: readonly PlannedAddress[],
   all: readonly Service[],
@@ -69,18 +77,26 @@ export function namesOf(
 ): ReadonlyMap<string, string> {
   const owners = nameHolders(all, nodes);
   return new Map(
-    held.flatMap(({ address, services }) =>
-      services.flatMap((service) =>
-        localNames(service).flatMap((name): [string, string][] =>
-          owners.get(name) === service ? [[name, address]] : [],
+    held
+      .filter(({ address }) => isIpv4(address))
+      .flatMap(({ address, services }) =>
+        services.flatMap((service) =>
+          localNames(service).flatMap((name): [string, string][] =>
+            owners.get(name) === service ? [[name, address]] : [],
+          ),
         ),
       ),
-    ),
   );
 }
 
-function boardsWithEndpoints({ metadata }: Service, slices: readonly EndpointSlice[]): ReadonlySet<string> {
-  const own = slices.filter((slice) => slice.metadata?.labels?.[SERVICE_NAME] === metadata?.name);
+function boardsWithEndpoints(
+  { metadata }: Service,
+  slices: readonly EndpointSlice[],
+  family: IpFamily,
+): ReadonlySet<string> {
+  const own = slices.filter(
+    (slice) => slice.addressType === family && slice.metadata?.labels?.[SERVICE_NAME] === metadata?.name,
+  );
   const ready = own.flatMap(({ endpoints }) => endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
   return new Set(ready.flatMap(({ nodeName }) => nodeName ?? []));
 }

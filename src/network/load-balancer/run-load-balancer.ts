@@ -1,10 +1,12 @@
 import { createServer } from 'node:net';
 import { once } from 'node:events';
+import { isIpv6 } from '../../api/address.ts';
 import { assignedAddresses } from '../../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { type EventRecorder, referenceTo } from '../../client/event-recorder.ts';
 import { LastingEvents } from '../../client/lasting-events.ts';
 import type { Informer } from '../../client/informer.ts';
+import { tableFamily } from '../../nft/expression.ts';
 import { systemClock, type Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { createNetLinks, type NetLinks } from '../../host/net-links.ts';
@@ -17,7 +19,15 @@ import { internalAddress } from '../pod-routes.ts';
 import { hearsNetwork } from './hears-network.ts';
 import { AddressHolder, type Claim } from './address-holder.ts';
 import { addressTable } from './address-table.ts';
-import { candidates, isExcluded, namesOf, planHolders, type OwnNetwork, type PlannedAddress } from './holder-plan.ts';
+import {
+  candidates,
+  hasIpv6,
+  isExcluded,
+  namesOf,
+  planHolders,
+  type OwnNetwork,
+  type PlannedAddress,
+} from './holder-plan.ts';
 import { MulticastNames } from './multicast-names.ts';
 
 export interface LoadBalancerOptions {
@@ -69,6 +79,7 @@ class LoadBalancer {
   readonly #said: LastingEvents;
   readonly #names: MulticastNames;
   #closed: string | undefined;
+  #hadIpv6 = false;
   #changed = new AbortController();
 
   constructor(options: LoadBalancerOptions) {
@@ -137,7 +148,13 @@ class LoadBalancer {
     const own: OwnNetwork | undefined = link?.addresses.find(({ prefixLength }) => prefixLength < 32);
     if (own === undefined) throw new Error(`The interface "${device}" has no address`);
     const boards = candidates(nodes.lister.list(), own);
-    const plan = planHolders(services, (namespace) => endpointSlices.lister.list(namespace), [...boards.keys()]);
+    const withIpv6 = [...boards.keys()].filter((name) => hasIpv6(nodes.lister.get('', name)));
+    const plan = planHolders(
+      services,
+      (namespace) => endpointSlices.lister.list(namespace),
+      [...boards.keys()],
+      withIpv6,
+    );
     await this.#close(plan.map(({ address }) => address).toSorted(), signal);
     const watched = new Set<string>();
     const claims = new Map<string, Claim>();
@@ -165,7 +182,11 @@ class LoadBalancer {
     const text = addresses.join();
     if (this.#closed === text) return;
     this.#closed = undefined;
-    await this.#nft.apply(new FragmentTable(addressTable(addresses)).replacement(), signal);
+    this.#hadIpv6 ||= addresses.some(isIpv6);
+    for (const family of this.#hadIpv6 ? (['ip', 'ip6'] as const) : (['ip'] as const)) {
+      const own = addresses.filter((address) => tableFamily(address) === family);
+      await this.#nft.apply(new FragmentTable(addressTable(own, family)).replacement(), signal);
+    }
     this.#closed = text;
   }
 
@@ -201,5 +222,5 @@ const ASSIGNED = 'has-assigned-address';
 
 /** What decides whether the board may answer for addresses. */
 function placeOf(node: Node | undefined): string {
-  return node === undefined ? '' : `${internalAddress(node)} ${isExcluded(node)}`;
+  return node === undefined ? '' : `${internalAddress(node)} ${isExcluded(node)} ${hasIpv6(node)}`;
 }

@@ -1,4 +1,4 @@
-import { isIpv4 } from '../../api/address.ts';
+import { canonicalIp } from '../../api/address.ts';
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod } from '../../api/objects.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { createInformer, type Informer } from '../../client/informer.ts';
@@ -9,16 +9,17 @@ import { createNft, type Nft } from '../../host/nft.ts';
 import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { TableCommands } from '../../nft/command.ts';
-import { FragmentTable } from '../../nft/fragment-table.ts';
-import type { Fragment } from '../../nft/table.ts';
 import { Doorbell } from '../../process/doorbell.ts';
 import { INGRESS_SERVICE } from '../../api/load-balancer.ts';
-import { planPolicies, type PolicyPod } from './policy-plan.ts';
+import type { PolicyPod } from './policy-plan.ts';
+import { PolicyRules } from './policy-rules.ts';
 import { policyTable } from './policy-table.ts';
 
 export interface PodPoliciesOptions {
   readonly client: ApiClient;
   readonly nodeName: string;
+  /** With it, a second table judges IPv6. */
+  readonly ipv6Prefix?: string | undefined;
   /** Tells where the engines of Ingresses are: to policies they are pods like those of other clusters' ingress controllers. */
   readonly endpointSlices: Informer<EndpointSlice>;
   /** Gives the pods with the addresses that they have now, while the API cannot say. */
@@ -46,13 +47,10 @@ export class PodPolicies {
   readonly #policies: Informer<NetworkPolicy>;
   readonly #pods: Informer<Pod>;
   readonly #namespaces: Informer<Namespace>;
-  readonly #table = new FragmentTable(policyTable());
-  /** What the table has, as text by owner. */
-  readonly #planned = new Map<string, string>();
-  /** Pods here whose address the API does not show yet, by uid. */
-  readonly #guarded = new Map<string, PolicyPod>();
+  readonly #rules: readonly PolicyRules[];
+  /** Pods here whose addresses the API does not show yet, by uid. */
+  readonly #guarded = new Map<string, readonly PolicyPod[]>();
   #waiting: PromiseWithResolvers<void>[] = [];
-  #isKernelKnown = false;
   readonly #changed = new Doorbell();
 
   constructor(options: PodPoliciesOptions) {
@@ -60,6 +58,7 @@ export class PodPolicies {
     this.#options = options;
     this.#clock = clock;
     this.#nft = nft;
+    this.#rules = [new PolicyRules('ip'), ...(options.ipv6Prefix === undefined ? [] : [new PolicyRules('ip6')])];
     this.#policies = createInformer(client, networkPolicies, { clock, log });
     const listed = createInformer(client, pods, { clock, log, transform: slim });
     this.#pods = options.correctPods?.(listed) ?? listed;
@@ -69,12 +68,15 @@ export class PodPolicies {
   /** Settles when the rules know a pod of this board, by its labels and the addresses that it has just been given. */
   async guard(pod: Pod, addresses: readonly string[], signal: AbortSignal): Promise<void> {
     await this.#policies.synced(signal);
-    const address = addresses.find(isIpv4);
     const { uid = '' } = pod.metadata ?? {};
-    if (address === undefined || this.#policies.lister.list().length === 0) return;
-    if (this.#guarded.get(uid)?.address === address || this.#known(pod) === address) return;
-    for (const [other, one] of this.#guarded) if (one.address === address) this.#guarded.delete(other);
-    this.#guarded.set(uid, { ...policyPod(pod, address), isLocal: true });
+    if (addresses.length === 0 || this.#policies.lister.list().length === 0) return;
+    if (isAt(this.#guarded.get(uid) ?? [], addresses) || this.#known(pod).join() === addresses.join()) return;
+    for (const [other, own] of this.#guarded)
+      if (own.some(({ address }) => addresses.includes(address))) this.#guarded.delete(other);
+    this.#guarded.set(
+      uid,
+      addresses.map((address) => ({ ...policyPod(pod, address), isLocal: true })),
+    );
     const done = Promise.withResolvers<void>();
     this.#waiting.push(done);
     this.#changed.ring();
@@ -95,7 +97,7 @@ export class PodPolicies {
       if (isOfEngine(now ?? before)) wake();
     });
     const onLost = (): void => {
-      this.#isKernelKnown = false;
+      for (const rules of this.#rules) rules.forget();
       wake();
     };
     this.#options.rulesLost?.addEventListener('lost', onLost, { signal });
@@ -113,9 +115,12 @@ export class PodPolicies {
 
   /** Without policies no packet is to pay for them. What is there is of policies that went while the agent was away. */
   async #remove(signal: AbortSignal): Promise<boolean> {
-    const commands = new TableCommands(policyTable());
+    const tables = this.#rules.map(({ family }) => new TableCommands(policyTable(family)));
     try {
-      await this.#nft.apply([commands.addTable(), commands.deleteTable()], signal);
+      await this.#nft.apply(
+        tables.flatMap((table) => [table.addTable(), table.deleteTable()]),
+        signal,
+      );
       return true;
     } catch (error) {
       if (!signal.aborted) this.#options.log.warn('cannot take the table of policies away', { error });
@@ -129,7 +134,6 @@ export class PodPolicies {
       const waiting = this.#waiting;
       this.#waiting = [];
       try {
-        this.#plan();
         await this.#apply(signal);
         for (const one of waiting) one.resolve();
         await this.#pause(REST_MS, signal);
@@ -146,24 +150,15 @@ export class PodPolicies {
     await this.#changed.wait({ ms, settleMs: SETTLE_MS, clock: this.#clock }, signal);
   }
 
-  #plan(): void {
+  async #apply(signal: AbortSignal): Promise<void> {
     const spaces = this.#namespaces.lister.list();
-    const wanted = planPolicies({
+    const world = {
       policies: this.#policies.lister.list(),
       pods: this.#allPods(),
       namespaces: new Map(spaces.map(({ metadata }) => [metadata?.name ?? '', metadata?.labels ?? {}])),
-    });
-    for (const owner of this.#planned.keys())
-      if (!wanted.has(owner)) {
-        this.#planned.delete(owner);
-        this.#table.set(owner, undefined);
-      }
-    for (const [owner, fragment] of wanted) {
-      const text = textOf(fragment);
-      if (this.#planned.get(owner) === text) continue;
-      this.#planned.set(owner, text);
-      this.#table.set(owner, fragment);
-    }
+    };
+    for (const rules of this.#rules) await rules.apply(world, this.#nft, signal);
+    if (this.#rules.some(({ hasStale }) => hasStale)) this.#changed.ring();
   }
 
   #allPods(): readonly PolicyPod[] {
@@ -175,39 +170,36 @@ export class PodPolicies {
     for (const pod of this.#pods.lister.list()) {
       const { uid = '' } = pod.metadata ?? {};
       listed.add(uid);
-      const address = this.#known(pod);
+      const known = this.#known(pod);
       const guarded = this.#guarded.get(uid);
-      if (guarded !== undefined && guarded.address !== address && isLive(pod)) {
-        all.push({ ...guarded, labels: pod.metadata?.labels ?? {} });
+      if (guarded !== undefined && !isAt(guarded, known) && isLive(pod)) {
+        all.push(...guarded.map((one) => ({ ...one, labels: pod.metadata?.labels ?? {} })));
         continue;
       }
       this.#guarded.delete(uid);
-      if (address === undefined || !isLive(pod)) continue;
-      all.push({ ...policyPod(pod, address), isLocal: pod.spec?.nodeName === this.#options.nodeName });
+      const isLocal = pod.spec?.nodeName === this.#options.nodeName;
+      if (isLive(pod)) all.push(...known.map((address) => ({ ...policyPod(pod, address), isLocal })));
     }
     // Not heard of through the API yet. A static one is heard of as another, with the same address.
     const addresses = new Set(all.map(({ address }) => address));
     for (const [uid, guarded] of this.#guarded) {
-      if (addresses.has(guarded.address) && !listed.has(uid)) this.#guarded.delete(uid);
-      else if (!listed.has(uid)) all.push(guarded);
+      if (listed.has(uid)) continue;
+      if (guarded.some(({ address }) => addresses.has(address))) this.#guarded.delete(uid);
+      else all.push(...guarded);
     }
     return all;
   }
 
-  #known(pod: Pod): string | undefined {
+  #known(pod: Pod): readonly string[] {
     const { namespace = '', name = '' } = pod.metadata ?? {};
     const { status } = this.#pods.lister.get(namespace, name) ?? {};
-    return [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)].find((ip) => ip !== undefined && isIpv4(ip));
+    const texts = [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)];
+    return [...new Set(texts.flatMap((text) => canonicalIp(text ?? '') ?? []))];
   }
+}
 
-  async #apply(signal: AbortSignal): Promise<void> {
-    const isFull = !this.#isKernelKnown;
-    const commands = isFull ? this.#table.replacement() : this.#table.changes();
-    this.#isKernelKnown = false; // until the answer says otherwise
-    await this.#nft.apply(commands, signal);
-    this.#isKernelKnown = true;
-    if (this.#table.hasStale) this.#changed.ring(); // what this transaction emptied, the next one deletes
-  }
+function isAt(pods: readonly PolicyPod[], addresses: readonly string[]): boolean {
+  return pods.map(({ address }) => address).join() === addresses.join();
 }
 
 function isOfEngine(slice: EndpointSlice | undefined): boolean {
@@ -261,8 +253,4 @@ function pick<T extends object, K extends keyof T>(from: T | undefined, ...keys:
 
 function essence({ metadata, spec, status }: Pod): string {
   return JSON.stringify([metadata?.uid, metadata?.labels, spec, status]);
-}
-
-function textOf({ chains, sets, elements }: Fragment): string {
-  return JSON.stringify([[...chains], [...sets], Array.from(elements, ([name, keys]) => [name, [...keys]])]);
 }

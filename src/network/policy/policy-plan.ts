@@ -9,13 +9,15 @@ import {
   destinationPort,
   sourceAddress,
   transportProtocol,
+  tableFamily,
   type Expression,
+  type Family,
 } from '../../nft/expression.ts';
 import { differs, drop, equals, isIn, jump, type Rule, type Statement, type Verdict } from '../../nft/statement.ts';
-import { elementKey, type Fragment, type SetShape } from '../../nft/table.ts';
+import { addressType, elementKey, type Fragment, type SetShape } from '../../nft/table.ts';
 import { POLICY_SET } from './policy-table.ts';
 
-/** What policies need to know of a pod. */
+/** One address of a pod, with all that policies need to know of the pod. */
 export interface PolicyPod {
   readonly namespace: string;
   readonly name: string;
@@ -47,15 +49,18 @@ const allowed: Verdict = { return: null };
  * The parts of the table by what they stand for: a chain for each combination of policies that some pod here has, a set for each
  * group of pods that a rule names, and each pod's way to its chains. So a pod that comes or goes changes elements, and no rule.
  */
-export function planPolicies(world: PolicyWorld): ReadonlyMap<string, Fragment> {
-  return new PolicyPlanner(world).plan();
+export function planPolicies(world: PolicyWorld, family: Family = 'ip'): ReadonlyMap<string, Fragment> {
+  const pods = world.pods.filter(({ address }) => tableFamily(address) === family);
+  return new PolicyPlanner({ ...world, pods }, family).plan();
 }
 
 class PolicyPlanner {
   readonly #world: PolicyWorld;
+  readonly #family: Family;
   readonly #fragments = new Map<string, Fragment>();
 
-  constructor(world: PolicyWorld) {
+  constructor(world: PolicyWorld, family: Family) {
+    this.#family = family;
     this.#world = world;
   }
 
@@ -101,12 +106,12 @@ class PolicyPlanner {
 
   /** What a packet from or to the peer looks like; an empty list when no packet does. */
   #peer(direction: Direction, namespace: string, { ipBlock, podSelector, namespaceSelector }: Peer): Statement[][] {
-    const other = direction === 'ingress' ? sourceAddress('ip') : destinationAddress('ip');
+    const other = direction === 'ingress' ? sourceAddress(this.#family) : destinationAddress(this.#family);
     if (ipBlock !== undefined) {
-      const cidr = parseNetwork(ipBlock.cidr, 'IPv4');
-      if (cidr === undefined) return []; // of the other family
+      const cidr = parseNetwork(ipBlock.cidr);
+      if (cidr === undefined || tableFamily(ipBlock.cidr) !== this.#family) return [];
       const inside = cidr.prefixLength === 0 ? [] : [equals(other, addressOrPrefix(ipBlock.cidr))];
-      const except = (ipBlock.except ?? []).filter((one) => parseNetwork(one, 'IPv4') !== undefined);
+      const except = (ipBlock.except ?? []).filter((one) => parseNetwork(one, cidr.family) !== undefined);
       return [[...inside, ...except.map((one) => differs(other, addressOrPrefix(one)))]];
     }
     const pods = selectorOf(podSelector ?? {}) ?? [];
@@ -116,7 +121,7 @@ class PolicyPlanner {
         ? pod.namespace === namespace
         : matchesLabels(namespaces, this.#world.namespaces.get(pod.namespace))) && matchesLabels(pods, pod.labels);
     const id = JSON.stringify([namespaces ?? namespace, pods]);
-    const set = this.#set(`pods-${short(id)}`, { type: ['ipv4_addr'] }, () =>
+    const set = this.#set(`pods-${short(id)}`, { type: [addressType(this.#family)] }, () =>
       this.#world.pods.filter(isMeant).map(({ address }) => address),
     );
     return [[isIn(other, set)]];
@@ -130,14 +135,17 @@ class PolicyPlanner {
       return [transport, equals(destinationPort, range)];
     }
     // A name means another number on each pod.
-    const set = this.#set(`port-${short(`${protocol} ${port}`)}`, { type: ['ipv4_addr', 'inet_service'] }, () =>
-      this.#world.pods.flatMap(({ address, ports }) =>
-        ports
-          .filter((one) => one.name === port && one.protocol === protocol)
-          .map((one) => elementKey(address, one.port)),
-      ),
+    const set = this.#set(
+      `port-${short(`${protocol} ${port}`)}`,
+      { type: [addressType(this.#family), 'inet_service'] },
+      () =>
+        this.#world.pods.flatMap(({ address, ports }) =>
+          ports
+            .filter((one) => one.name === port && one.protocol === protocol)
+            .map((one) => elementKey(address, one.port)),
+        ),
     );
-    return [transport, isIn(concat(destinationAddress('ip'), destinationPort), set)];
+    return [transport, isIn(concat(destinationAddress(this.#family), destinationPort), set)];
   }
 
   #set(name: string, shape: SetShape, elements: () => readonly string[]): string {

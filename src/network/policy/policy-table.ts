@@ -1,6 +1,16 @@
-import { concat, connectionDirection, destinationAddress, sourceAddress } from '../../nft/expression.ts';
-import { equals, isIn, lookup } from '../../nft/statement.ts';
-import type { Table } from '../../nft/table.ts';
+import {
+  addressOrPrefix,
+  concat,
+  connectionDirection,
+  destinationAddress,
+  type Family,
+  icmpv6Type,
+  inputInterface,
+  sourceAddress,
+} from '../../nft/expression.ts';
+import { drop, equals, isIn, lookup, type Rule } from '../../nft/statement.ts';
+import { addressType, type Table } from '../../nft/table.ts';
+import { BRIDGE } from '../cni-config.ts';
 
 /** Sets and verdict maps that all policies share. */
 export const POLICY_SET = {
@@ -20,24 +30,37 @@ const FILTER = 0;
  * a new policy ends existing connections that it forbids. What the board itself sends to its pods, such as probes, does not come by
  * here, nor what they send to it.
  */
-export function policyTable(): Table {
-  const [source, destination] = [sourceAddress('ip'), destinationAddress('ip')];
+export function policyTable(family: Family): Table {
+  const [source, destination] = [sourceAddress(family), destinationAddress(family)];
+  const address = addressType(family);
   const accept = { accept: null } as const;
   const rules = [
+    ...(family === 'ip6' ? linkRules() : []),
     { statements: [equals(connectionDirection, 'reply'), accept], comment: 'answers' },
     { statements: [isIn(concat(source, destination), POLICY_SET.selves), accept] },
     { statements: [lookup(source, POLICY_SET.egress)] },
     { statements: [lookup(destination, POLICY_SET.ingress)] },
   ];
   return {
-    family: 'ip',
+    family,
     name: 'bramble-policy',
     chains: new Map([['forward', { hook: { type: 'filter', hook: 'forward', priority: FILTER }, rules }]]),
     sets: new Map([
-      [POLICY_SET.ingress, { type: ['ipv4_addr'], isVerdictMap: true }],
-      [POLICY_SET.egress, { type: ['ipv4_addr'], isVerdictMap: true }],
-      [POLICY_SET.selves, { type: ['ipv4_addr', 'ipv4_addr'] }],
+      [POLICY_SET.ingress, { type: [address], isVerdictMap: true }],
+      [POLICY_SET.egress, { type: [address], isVerdictMap: true }],
+      [POLICY_SET.selves, { type: [address, address] }],
     ]),
     elements: new Map(),
   };
+}
+
+/** Pods of one bridge must find each other, as by ARP. Their link-local addresses, which no policy can name, serve nothing else. */
+function linkRules(): Rule[] {
+  const isDiscovery = equals(icmpv6Type, { set: ['nd-neighbor-solicit', 'nd-neighbor-advert'] });
+  return [
+    { statements: [isDiscovery, { accept: null }] },
+    ...[sourceAddress('ip6'), destinationAddress('ip6')].map((address) => ({
+      statements: [equals(inputInterface, BRIDGE), equals(address, addressOrPrefix('fe80::/10')), drop],
+    })),
+  ];
 }

@@ -8,7 +8,7 @@ import { DecisionServer, messageOf } from '../decision-server.ts';
 void t.test('what every cluster has comes back when somebody deletes it', async (t) => {
   const server = await DecisionServer.start();
   const { registry } = server;
-  const service = { range: '10.96.0.0/16', clusterIp: '10.96.0.1', port: 6443 };
+  const service = { ranges: ['10.96.0.0/16'], clusterIp: '10.96.0.1', port: 6443 };
   await ensureEssentials(registry, service);
   const clock = createFakeClock();
   const stop = new AbortController();

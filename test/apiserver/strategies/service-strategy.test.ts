@@ -141,3 +141,42 @@ void t.test('Services get addresses of each ServiceCIDR that is ready, and of no
   const any = await server.create<Service>('services', service('any', {}));
   t.match(any.spec?.clusterIP, /^10\.200\.0\.[2-6]$/);
 });
+
+void t.test('with two ranges, Services get and give up a second family as upstream lets them', async (t) => {
+  const storage = new MemoryStorage();
+  const [without, dual] = [
+    await DecisionServer.start(storage),
+    await DecisionServer.start(storage, { ranges: '10.96.0.0/12,fd00:0:0:1::/108' }),
+  ];
+  const shape = ({ spec }: Service): string =>
+    `${spec?.ipFamilies?.join()} ${spec?.clusterIPs?.map((one) => one.slice(0, 3)).join()}`;
+  const make = async (name: string, spec: Service['spec']): Promise<Service> =>
+    dual.create<Service>('services', service(name, spec));
+  const change = async (old: Service, spec: Service['spec'], server = dual): Promise<Service> =>
+    server.update<Service>('services', { ...old, spec: { ...old.spec, ...spec } });
+  t.equal(shape(await make('six', { ipFamilies: ['IPv6'] })), 'IPv6 fd0');
+  t.equal(
+    shape(await make('headless', { clusterIP: 'None', selector: { a: 'b' }, ipFamilyPolicy: 'PreferDualStack' })),
+    'IPv4,IPv6 Non',
+  );
+  const fixed = await make('fixed', { clusterIP: 'FD00:0:0:1::0:50', ipFamilyPolicy: 'RequireDualStack' });
+  t.equal(shape(fixed), 'IPv6,IPv4 fd0,10.');
+  t.match(await messageOf(make('twice', { clusterIP: 'fd00:0:0:1::50' })), /already allocated/, 'in any spelling');
+  t.match(await messageOf(make('odd', { clusterIP: '10.96.0.9', ipFamilies: ['IPv6'] })), /expected an IPv6 address/);
+  t.match(await messageOf(change(fixed, { ipFamilies: ['IPv4', 'IPv6'] })), /expected an IPv4 address/);
+  t.equal(
+    shape(await change(fixed, { selector: { a: 'b' } }, without)),
+    shape(fixed),
+    'a server without IPv6 leaves it whole',
+  );
+
+  const early = await without.create<Service>('services', service('early', { ipFamilyPolicy: 'PreferDualStack' }));
+  const edited = await change(early, { selector: { a: 'b' } });
+  t.equal(shape(edited), 'IPv4 10.', 'an edit of something else adds no family');
+  const both = await change(edited, { ipFamilyPolicy: 'RequireDualStack' });
+  t.equal(shape(both), 'IPv4,IPv6 10.,fd0');
+  t.match(await messageOf(change(both, { ipFamilies: ['IPv4'] })), /must be 'SingleStack' to release/);
+  t.same((await change(both, { ipFamilyPolicy: 'SingleStack' })).spec?.clusterIPs, early.spec?.clusterIPs);
+  const released = both.spec?.clusterIPs?.[1] ?? '';
+  t.equal((await make('next', { clusterIP: released })).spec?.clusterIP, released);
+});

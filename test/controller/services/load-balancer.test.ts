@@ -1,4 +1,5 @@
 import t from 'tap';
+import { assignedAddresses } from '../../../src/api/load-balancer.ts';
 import type { Service } from '../../../src/api/objects.ts';
 import { notFound } from '../../../src/api/status.ts';
 import { configMaps, coreEvents, nodes, services } from '../../../src/client/resources.ts';
@@ -107,4 +108,44 @@ void t.test('after a new router, pool and addresses keep their host numbers', as
   Object.assign(networks, { present: '10.0.4.0/22', former: ['192.168.1.0/24'] });
   await client.patch(configMaps, metadata, { type: 'merge', body: { data: { formerNetworks: '192.168.1.0/24' } } });
   t.equal(await addresses(), before.replaceAll('192.168.1.', '10.0.4.'));
+});
+
+void t.test('a dual-stack Service gets an address of each family that has a pool', async (t) => {
+  const whoHas = async (address: string): Promise<string | undefined> => (address === 'fd00::9' ? 'a:mac' : undefined);
+  const cluster = startCluster(t, [createLoadBalancerController({ whoHas, apiNames: new Set() })]);
+  const { client, clock } = cluster;
+  client.onRequest = () => ({ items: [] });
+  const key = { namespace: 'kube-system', name: 'bramble-network' };
+  await client.create(configMaps, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: key,
+    data: { loadBalancerAddresses: '192.168.1.200' },
+  });
+  const both = door('both');
+  await client.create(services, {
+    ...both,
+    spec: { ...both.spec, ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv4', 'IPv6'] },
+  });
+  const assigned = async (): Promise<readonly string[]> => {
+    await cluster.settle();
+    await clock.advance(2000);
+    await cluster.settle();
+    return assignedAddresses(await client.get(services, 'home', 'both'));
+  };
+  t.same(await assigned(), ['192.168.1.200']);
+  t.same(
+    (await client.list(coreEvents)).items.filter(({ type }) => type === 'Warning'),
+    [],
+  );
+  await client.patch(configMaps, key, {
+    type: 'merge',
+    body: { data: { loadBalancerAddresses: '192.168.1.200, fd00::9-fd00::a' } },
+  });
+  t.same(await assigned(), ['192.168.1.200', 'fd00::a']);
+  t.match(
+    (await client.get(services, 'home', 'both')).status?.conditions?.[0],
+    { type: 'bramble/AddressAssigned', message: /for 192.168.1.200$/ },
+    'as older boards read it',
+  );
 });
