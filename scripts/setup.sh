@@ -38,6 +38,7 @@ mcopy:mtools
 containerd:containerd
 runc:runc
 /usr/lib/cni/bridge:containernetworking-plugins
+dnsmasq:dnsmasq-base
 restic:restic
 fusermount:fuse3
 "

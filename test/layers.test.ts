@@ -82,6 +82,7 @@ const PURE = [
   'shelf/status/*.ts',
   'dashboard/{tiles,history/marks,history/day-record,server/gateway-rules}.ts',
   'network/{cni-config,masquerade-table,pod-routes}.ts',
+  'network/home-link/link-{plan,request}.ts',
   'network/load-balancer/{address-table,holder-plan}.ts',
   'ingress/{annotations,plan,reader}/*.ts',
   'ingress/gateway/{backend-policies,engine-ports,gateway-routes,*-status,listeners,plan-*,route-rules,rule-filters,tls-references}.ts',

@@ -1,4 +1,5 @@
 import { LOCAL_NAMES, SHARE_WITH } from '../../src/api/load-balancer.ts';
+import { NETWORKS } from '../../src/api/network-attachment.ts';
 import { COPY_AFTER, COPY_ASKED, COPY_BEFORE, COPY_FROM, COPY_SCHEDULE } from '../../src/api/volume-copies.ts';
 import {
   ALWAYS_MET,
@@ -28,6 +29,7 @@ const OWN: readonly Row[] = [
     'tv.local, films.local',
     'Names that are announced to the home. The default is `NAME.local`.',
   ],
+  [NETWORKS, 'pod', 'home', "Asks for [an interface on the home's link](network.md#a-pod-on-the-homes-link)."],
   [SHARE_WITH, 'Ingress', 'auth, blog', 'These namespaces may add paths and certificates to its hosts. `*` is all.'],
   [SHARE_WITH, 'Service', 'blog', 'Routes of these namespaces may reach it through an ExternalName Service.'],
   [

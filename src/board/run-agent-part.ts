@@ -33,6 +33,7 @@ import { consoleAudit } from './console-audit.ts';
 import { runMaintenance } from './maintenance/run-maintenance.ts';
 import { nodeClient, openApiServers } from './node-client.ts';
 import { openAutonomy } from './open-autonomy.ts';
+import { openHomeLinks } from './open-home-links.ts';
 import { protectServices } from './protect-services.ts';
 import { addressWatch } from './watch-address.ts';
 import { runFirstToEnd } from '../process/run-first-to-end.ts';
@@ -85,6 +86,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
     rulesLost,
     log: log.part('policy'),
   });
+  const homeLinks = openHomeLinks(board, { client, nodes: shared.nodes.lister, channel });
   const parts: KubeletParts = {
     ...defaultParts(channel, log.part('kubelet')),
     services: shared.services,
@@ -99,6 +101,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
       ),
     onView: (view) => autonomy.reportFrom(() => view.pods()),
     guardPod: async (pod, addresses, stop) => policies.guard(pod, addresses, stop),
+    podLinks: homeLinks.podLinks,
   };
   const mirroredVolumes = createInformer(client, persistentVolumes, {
     labelSelector: copyLabel(config.name),
@@ -117,6 +120,7 @@ export async function runAgentPart(board: Board, signal: AbortSignal): Promise<v
         autonomy,
         peers,
         policies,
+        ...homeLinks.parts,
         { run: async (stop) => runHealth({ ...health, log: log.part('health') }, stop) },
         {
           run: async (stop) =>
@@ -238,14 +242,25 @@ async function network(
   caches: Caches & { readonly rulesLost: EventTarget },
   signal: AbortSignal,
 ): Promise<void> {
-  const { serviceCidr, clusterDomain, ipv6Prefix } = board.config;
+  const { serviceCidr, clusterDomain, ipv6Prefix, podNetwork, dnsServer } = board.config;
+  const choices = { podNetwork, dnsServer, nodeAddress: board.address };
   const ipv6 = ipv6Prefix === undefined ? undefined : { prefix: ipv6Prefix, nodeAddress: board.address };
   const log = board.log.part('network');
   // The runtime's sandboxes say which pod addresses are still in use after a pulled plug.
   const liveSandboxes = async (stop: AbortSignal): Promise<ReadonlySet<string>> =>
     new Set((await runtime.listSandboxes(stop)).map(({ id }) => id));
   await runNetwork(
-    { ...caches, client, serviceCidr, clusterDomain, ipv6, uplink: board.interfaceName, liveSandboxes, log },
+    {
+      ...caches,
+      ...choices,
+      client,
+      serviceCidr,
+      clusterDomain,
+      ipv6,
+      uplink: board.interfaceName,
+      liveSandboxes,
+      log,
+    },
     signal,
   );
 }

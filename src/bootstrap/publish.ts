@@ -1,17 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { addressAt } from '../api/address.ts';
 import { INGRESS_CONTROLLER } from '../api/load-balancer.ts';
-import type { ConfigMap, IngressClass, KubeObject, Secret, Service } from '../api/objects.ts';
+import { attachmentKind } from '../api/network-attachment.ts';
+import type { ConfigMap, IngressClass, KubeObject, Secret } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import { COPIES_SECRET } from '../api/volume-copies.ts';
 import type { ApiClient, Resource } from '../client/api-client.ts';
-import { configMaps, ingressClasses, secrets, services } from '../client/resources.ts';
+import { configMaps, customResourceDefinitions, ingressClasses, secrets } from '../client/resources.ts';
 import { writeFileAtomic } from '../host/file.ts';
 import type { Log } from '../process/log.ts';
 import { type ControlKeys, isFounding, readFirstTokens, writeFirstTokens } from './authorities.ts';
 import type { BoardConfig } from './board-config.ts';
 import type { BoardFiles } from './board-files.ts';
 import { firstServiceAddress } from './board-certificates.ts';
+import { publishDnsService } from './dns-service.ts';
 import { createToken, type JoinToken } from './token.ts';
 
 /** Where a new control board finds what all control boards share. */
@@ -44,7 +46,8 @@ export async function publishCluster(
   await ensure<Secret>(secrets, controlKeysSecret(keys));
   await ensure<ConfigMap>(configMaps, clusterInfo(config, keys.cluster.certPem));
   await ensure<ConfigMap>(configMaps, authenticationConfig(keys));
-  await ensure<Service>(services, dnsService(config));
+  await publishDnsService(client, dnsServiceAddress(config.serviceCidr), config.dnsServer, signal);
+  if (config.homeLinkNamespaces.length > 0) await ensure(customResourceDefinitions, attachmentKind());
   await ensure<IngressClass>(ingressClasses, await ownIngressClass(client, signal));
   await ensure<Secret>(secrets, copiesSecret());
   await publishFirstTokens(files, (secret) => ensure<Secret>(secrets, secret));
@@ -204,26 +207,4 @@ export function authenticationConfig(keys: ControlKeys): ConfigMap {
 /** Tenth address of the service range, as everywhere in the field. */
 export function dnsServiceAddress(serviceCidr: string): string {
   return addressAt(serviceCidr, 10);
-}
-
-/** No selector: each board's agent puts its own endpoint in, and internalTrafficPolicy keeps every question on its board. */
-function dnsService({ serviceCidr }: BoardConfig): Service {
-  const clusterIP = dnsServiceAddress(serviceCidr);
-  return {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: {
-      namespace: 'kube-system',
-      name: 'kube-dns',
-      labels: { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' },
-    },
-    spec: {
-      clusterIP,
-      internalTrafficPolicy: 'Local',
-      ports: [
-        { name: 'dns', port: 53, protocol: 'UDP', targetPort: 10_053 },
-        { name: 'dns-tcp', port: 53, protocol: 'TCP', targetPort: 10_053 },
-      ],
-    },
-  };
 }

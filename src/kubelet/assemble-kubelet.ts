@@ -294,6 +294,7 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
     cgroups: makeCgroups(parts, options, board),
     httpHook: parts.httpHook,
     ...(parts.guardPod === undefined ? {} : { guardPod: parts.guardPod }),
+    podLinks: parts.podLinks,
     limits: {
       memoryCapacityBytes: board.memoryBytes,
       cgroupVersion: board.cgroupVersion,

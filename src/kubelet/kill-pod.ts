@@ -3,6 +3,7 @@ import { isReason } from '../api/status.ts';
 import type { RuntimeContainerStatus } from '../host/cri/cri.ts';
 import { restoreSpecs } from './runtime/cri-labels.ts';
 import { killContainer, type KillDeps } from './container/kill-container.ts';
+import type { KubeletDeps } from './kubelet-deps.ts';
 import { findContainerSpec, isSidecar } from './pod-identity.ts';
 import type { RuntimePod } from './runtime/runtime-pod.ts';
 
@@ -15,7 +16,7 @@ import type { RuntimePod } from './runtime/runtime-pod.ts';
  * @throws AggregateError of what could not be stopped
  */
 export async function killPod(
-  deps: KillDeps,
+  deps: KillDeps & Pick<KubeletDeps, 'podLinks'>,
   pod: Pod | undefined,
   runtimePod: RuntimePod,
   graceSeconds: number | undefined,
@@ -38,6 +39,7 @@ export async function killPod(
     await killContainer(deps, request, signal).finally(() => ends.get(status.name)?.resolve(undefined));
   };
   await allDone(alive.map(kill));
+  for (const { id } of runtimePod.sandboxes) await deps.podLinks?.release(id, signal);
   await allDone(runtimePod.sandboxes.map(async ({ id }) => ignoreMissing(deps.runtime.stopSandbox(id, signal))));
 }
 

@@ -47,6 +47,7 @@ export interface KubeletDeps {
   readonly httpHook: HttpHook;
   /** See KubeletParts. */
   readonly guardPod?: KubeletParts['guardPod'];
+  readonly podLinks?: KubeletParts['podLinks'];
   readonly limits: LimitFacts;
   readonly clusterDomain: string;
   readonly board: BoardResources;

@@ -26,6 +26,11 @@ export interface KubeletParts {
   readonly httpHook: HttpHook;
   /** Settles when the network holds the pod of these addresses to its policies: no container of it starts before. */
   readonly guardPod?: (pod: Pod, addresses: readonly string[], signal: AbortSignal) => Promise<void>;
+  /** Gives a pod more interfaces before its containers start, and takes them away before its sandbox stops. */
+  readonly podLinks?: {
+    attach(pod: Pod, sandbox: { id: string; addresses: readonly string[] }, signal: AbortSignal): Promise<void>;
+    release(sandboxId: string, signal: AbortSignal): Promise<void>;
+  };
   readonly restartTimer: RestartTimer;
   /** Absent: pods get no cgroups of their own under the systemd driver. */
   readonly slices?: Slices;

@@ -137,6 +137,7 @@ class RuntimeSync {
       if (!isHostNetwork(pod)) ips = status.ips;
     }
     if (!isHostNetwork(pod)) await deps.guardPod?.(pod, ips, this.#signal);
+    if (!isHostNetwork(pod)) await deps.podLinks?.attach(pod, { id: sandboxId, addresses: ips }, this.#signal);
     await this.#writeHosts(ips);
     const secrets = needsImages(actions) ? await readPullSecrets(this.#deps, this.#pod, this.#signal) : [];
     return { pod, runtimePod: this.#runtimePod, sandboxId, sandbox, podIps: ips, volumes, secrets };

@@ -2,6 +2,8 @@ import { addressAt, familyOf, isCidr, parseNetwork } from '../api/address.ts';
 
 /** Name of the pods' bridge on every node. */
 export const BRIDGE = 'cni0';
+/** The runtime takes the first file of this folder by name. */
+export const CNI_CONFIG_PATH = '/etc/cni/net.d/10-bramble.conflist';
 /** Name of the CNI network; host-local keeps its reservations in a folder of this name. */
 export const CNI_NETWORK = 'bramble';
 

@@ -4,7 +4,9 @@ import {
   answeringPort,
   connectionState,
   destinationAddress,
+  destinationPort,
   sourceAddress,
+  sourceType,
   transportProtocol,
 } from '../nft/expression.ts';
 import { differs, drop, equals, has, isIn, masquerade } from '../nft/statement.ts';
@@ -78,6 +80,27 @@ function patience(dnsServer: string): Chain {
   return {
     hook: { type: 'filter', hook: 'output', priority: FILTER },
     rules: [{ statements: [...isError, ...isOfDns, drop], comment: 'the DNS server is back in a moment' }],
+  };
+}
+
+/** The table's place under another CNI: the DNS server listens at the board's address then, and must not answer the whole home. */
+export function dnsGuardTable(nodeAddress: string, clusterCidr: string): Table {
+  const isQuestion = [
+    equals(destinationAddress('ip'), nodeAddress),
+    equals(transportProtocol, { set: ['tcp', 'udp'] }),
+    equals(destinationPort, DNS_PORT),
+  ];
+  const isStranger = [differs(sourceAddress('ip'), addressOrPrefix(clusterCidr)), differs(sourceType, 'local')];
+  const rules = [{ statements: [...isQuestion, ...isStranger, drop] }];
+  return {
+    family: 'ip',
+    name: 'bramble-network',
+    sets: new Map(),
+    elements: new Map(),
+    chains: new Map([
+      ['input', { hook: { type: 'filter', hook: 'input', priority: FILTER }, rules }],
+      ['output', patience(nodeAddress)],
+    ]),
   };
 }
 

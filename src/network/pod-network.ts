@@ -2,7 +2,6 @@ import { podIpv6Cidr, prefixOf } from '../api/ipv6-plan.ts';
 import type { Node } from '../api/objects.ts';
 import type { Informer } from '../client/informer.ts';
 import { systemClock, type Clock } from '../process/clock.ts';
-import { execAny } from '../host/exec.ts';
 import { readFileIfThere, writeFileAtomic } from '../host/file.ts';
 import { createIptables, type Iptables } from '../host/iptables.ts';
 import type { Log } from '../process/log.ts';
@@ -12,11 +11,12 @@ import { createNft, type Nft } from '../host/nft.ts';
 import { FragmentTable } from '../nft/fragment-table.ts';
 import { pause, untilStepMs } from '../process/pause.ts';
 import { freeLeftoverAddresses } from './address-leftovers.ts';
-import { BRIDGE, cniConfig, gatewayOf, podCidrsIn } from './cni-config.ts';
+import { BRIDGE, CNI_CONFIG_PATH, cniConfig, gatewayOf, podCidrsIn } from './cni-config.ts';
 import type { Ipv6Network } from './ipv6-network.ts';
 import { masqueradeTable, nodeFragment } from './masquerade-table.ts';
 import { planOverlay, syncOverlay } from './overlay.ts';
 import { diffRoutes, internalAddress, planRoutes, podCidrOf, ROUTE_PROTOCOL, type RoutePlan } from './pod-routes.ts';
+import { prepareHost } from './prepare-host.ts';
 
 export interface PodNetworkOptions {
   /** Run by whoever made it; may be shared. */
@@ -42,7 +42,6 @@ export interface PodNetworkOptions {
   readonly cniConfigPath?: string;
 }
 
-const CNI_CONFIG_PATH = '/etc/cni/net.d/10-bramble.conflist';
 /** What others undid (a flushed ruleset) is put back within this. */
 const RESYNC_MS = 60_000;
 /** Routes sooner: NetworkManager flushes those of a cable that is out, and then puts back its own alone. */
@@ -95,7 +94,7 @@ class PodNetwork {
     const stop = nodes.onChange((before, now) => {
       if (before === undefined || now === undefined || isNetworkChange(before, now)) changed.abort();
     });
-    await this.#prepareHost();
+    await prepareHost(this.#links, this.#options);
     await this.#prepareIpv6(signal);
     await this.#findIptables();
     while (!signal.aborted) {
@@ -123,21 +122,6 @@ class PodNetwork {
       await pause(this.#clock, Math.min(leftMs, untilStepMs(this.#clock, ROUTES_LOOK_MS)), wake);
       if ((await look()) !== before) return;
     }
-  }
-
-  /** Settings of the kernel without which no packet gets from pod to pod. */
-  async #prepareHost(): Promise<void> {
-    const { log, uplink } = this.#options;
-    const bridgeSetting = 'net.bridge.bridge-nf-call-iptables';
-    if (!(await this.#links.setSysctl(bridgeSetting, '1'))) {
-      await execAny(['modprobe', 'br_netfilter']);
-      if (!(await this.#links.setSysctl(bridgeSetting, '1')))
-        log.warn('no br_netfilter in this kernel: a Service cannot lead from a pod to a pod of the same node');
-    }
-    if (!(await this.#links.setSysctl('net.ipv4.ip_forward', '1'))) log.warn('cannot turn on net.ipv4.ip_forward');
-    // A redirect to a pod would name another pod's address for a Service's, and spends the rate of ICMP refusals.
-    for (const name of ['all', 'default', uplink])
-      await this.#links.setSysctl(`net.ipv4.conf.${name}.send_redirects`, '0');
   }
 
   /** A board that has no IPv6 and had none loads nothing of it. */

@@ -69,6 +69,28 @@ export const SETTINGS = {
     default: 'cluster.local',
     about: 'The DNS domain of Services and pods.',
   },
+  homeLinkNamespaces: {
+    scope: 'board',
+    place: 'top',
+    type: is.listOf(is.NAME),
+    default: [],
+    about:
+      "Namespaces whose pods may have [an interface on the home's link](network.md#a-pod-on-the-homes-link), which no NetworkPolicy guards.",
+  },
+  podNetwork: {
+    scope: 'board',
+    place: 'top',
+    type: is.oneOf('bramble', 'external'),
+    default: 'bramble',
+    about: 'With `external`, [another CNI](network.md#another-cni) connects the pods.',
+  },
+  dnsServer: {
+    scope: 'board',
+    place: 'top',
+    type: is.oneOf('bramble', 'external'),
+    default: 'bramble',
+    about: 'With `external`, [pods of your own](network.md#another-dns-server), such as CoreDNS, answer DNS.',
+  },
 
   // Names and certificates.
   dnsRecords: {

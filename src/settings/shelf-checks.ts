@@ -96,7 +96,8 @@ function checkRanges(shelf: ShelfFile): readonly string[] {
   return errors;
 }
 
-function checkIpv6({ ipv6Prefix, loadBalancer = '' }: ShelfFile): readonly string[] {
+function checkIpv6({ ipv6Prefix, podNetwork, loadBalancer = '' }: ShelfFile): readonly string[] {
+  if (ipv6Prefix !== undefined && podNetwork === 'external') return ['ipv6Prefix: needs podNetwork: bramble'];
   const edges = poolOfFamily(parsePool(loadBalancer), 'IPv6').ranges.flatMap(({ family, first, last }) =>
     [...new Set([first, last])].map((value) => formatAddress({ family, value })),
   );

@@ -120,3 +120,23 @@ void t.test('a watchdog that the playbook had to leave off is named', async (t) 
     ['a watchdog restarts the board if it hangs'],
   );
 });
+
+void t.test('a kernel that ignores the routes of Thread border routers is mended', async (t) => {
+  const at = 'proc/sys/net/ipv6/conf/eth0';
+  const board = {
+    'proc/net/route': 'Iface\tDestination\tGateway\ncni0\t0001F40A\t00000000\neth0\t00000000\t0101A8C0\n',
+    [`${at}/accept_ra`]: '1\n',
+    [`${at}/forwarding`]: '1\n',
+    [`${at}/accept_ra_rt_info_max_plen`]: '0\n',
+  };
+  t.same(
+    (await visit(t, board)).wrong.map(({ next }) => next),
+    ['sudo sysctl net/ipv6/conf/eth0/accept_ra=2 net/ipv6/conf/eth0/accept_ra_rt_info_max_plen=64'],
+  );
+  t.same((await visit(t, board, { isToFix: true })).wrong, []);
+  t.same(
+    (await visit(t, { ...board, [`${at}/accept_ra`]: '0\n' })).wrong,
+    [],
+    'a network manager listens in its place',
+  );
+});

@@ -33,7 +33,7 @@ mkdir -p "$report"
 # A board's own address: the floating one moves when the boards are too busy to hold it, and tests take that for a failure.
 address=$(kubectl --kubeconfig .rack/kubeconfig get nodes -l node-role.kubernetes.io/control-plane \
   -o jsonpath='{.items[0].status.addresses[?(@.type=="InternalIP")].address}')
-sed "s|server: https://.*:|server: https://$address:|" .rack/kubeconfig >"$report/kubeconfig"
+sed "s|server: https://.*:|server: https://${address%% *}:|" .rack/kubeconfig >"$report/kubeconfig"
 node test/fake/registry-process.ts "$dir/layout" 5099 >/dev/null &
 registry=$!
 trap 'kill $registry' EXIT

@@ -61,7 +61,10 @@ const informers = {
 const common = { ...informers, nodeName: 'n1', clusterCidr: '10.244.0.0/16', log: silentLog };
 const running = Promise.all([
   ...Object.values(informers).map((informer) => informer.run(signal)),
-  runNetwork({ ...common, client, uplink: 'eth0', serviceCidr: '10.96.0.0/12', cniConfigPath }, signal),
+  runNetwork(
+    { ...common, client, uplink: 'eth0', nodeAddress: '192.168.7.1', serviceCidr: '10.96.0.0/12', cniConfigPath },
+    signal,
+  ),
   runProxy({ ...common, nodeAddresses: ['192.168.7.1'] }, signal),
 ]);
 

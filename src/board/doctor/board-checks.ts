@@ -9,6 +9,7 @@ import { readBoardSignals } from '../../health/board-signals.ts';
 import { type Advice, adviceOf, judgeNow } from '../../health/health-rules.ts';
 import type { ExecResult } from '../../host/exec.ts';
 import { readFileIfThere, writeFileAtomic } from '../../host/file.ts';
+import { threadRoutes } from './thread-routes.ts';
 
 /** One thing that a board needs to be part of a cluster. */
 export interface Check {
@@ -52,6 +53,7 @@ export function boardChecks(patient: Patient): readonly Check[] {
     memoryLimits(patient),
     { name: 'packages are installed', find: async () => packages(patient) },
     kernelSettings(patient),
+    threadRoutes(patient),
     { name: 'there is room on the card', find: async () => room(patient) },
     ...health(patient),
     { name: 'a watchdog restarts the board if it hangs', find: async () => watchdog(patient) },

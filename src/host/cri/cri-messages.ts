@@ -150,6 +150,14 @@ const sandboxStatus = message<WireSandboxStatus>('PodSandboxStatus', {
   labels: map(7, 'string', 'string'),
   annotations: map(8, 'string', 'string'),
 });
+export const verboseRequest = message<{ id: string; verbose: boolean }>('Verbose', {
+  id: field(1, 'string'),
+  verbose: field(2, 'bool'),
+});
+/** The runtime's own description of a sandbox, as JSON by keys of its choice. */
+export const sandboxInfoResponse = message<{ info: Record<string, string> }>('PodSandboxInfo', {
+  info: map(2, 'string', 'string'),
+});
 export const sandboxStatusResponse = message<{ status: WireSandboxStatus | undefined }>('PodSandboxStatusResponse', {
   status: field(1, sandboxStatus),
 });

@@ -103,6 +103,24 @@ export class CriRuntime implements Runtime {
     return readSandboxStatus(answer.status, id);
   }
 
+  /** The path of a sandbox's network namespace, where containerd and CRI-O tell it. */
+  async sandboxNetwork(id: string, signal: AbortSignal): Promise<string> {
+    const request = { id, verbose: true };
+    const { info } = await this.#call(
+      'PodSandboxStatus',
+      wire.verboseRequest,
+      wire.sandboxInfoResponse,
+      request,
+      signal,
+    );
+    const { runtimeSpec } = JSON.parse(info['info'] ?? '{}') as {
+      runtimeSpec?: { linux?: { namespaces?: { type: string; path?: string }[] } };
+    };
+    const path = runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network')?.path;
+    if (!path) throw new Error(`the runtime does not tell the network namespace of sandbox ${id}`);
+    return path;
+  }
+
   async listSandboxes(signal: AbortSignal, podUid?: string): Promise<readonly Sandbox[]> {
     const labelSelector: Record<string, string> = podUid === undefined ? {} : { [POD_UID_LABEL]: podUid };
     const request = { filter: { id: '', labelSelector } };

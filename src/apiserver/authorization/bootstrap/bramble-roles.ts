@@ -39,6 +39,7 @@ export const BRAMBLE_ROLES: readonly ClusterRole[] = [
     // As the agents of other pod networks: a policy's peers are pods of any board.
     allow('list watch', 'core', 'pods'),
     allow('get list watch', 'networking.k8s.io', 'networkpolicies servicecidrs'),
+    allow('get', 'k8s.cni.cncf.io', 'network-attachment-definitions'),
   ]),
   // metrics-server's own manifests bring the same under another name.
   clusterRole('bramble:metrics-reader', [allow('get list', 'metrics.k8s.io', 'nodes pods')], {
