@@ -68,7 +68,7 @@ export class LinkKeeper {
     if (before?.state === 'attached' && before.sandbox.id === sandbox.id) return;
     const plans = await readLinks(pod, this.#options, before, signal);
     // A pod that has ended here may still hold the MAC.
-    for (const other of [...this.#known.values()])
+    for (const other of this.#known.values())
       if (other.uid !== uid && other.links.some(({ mac }) => plans.links.some((link) => link.mac === mac)))
         await this.#turns.run(other.uid, async () => this.#repair(other.uid, signal));
     await this.#turns.run(uid, async () => {
