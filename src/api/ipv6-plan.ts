@@ -1,4 +1,5 @@
-import { addressAt, holds, parseAddress, parseNetwork } from './address.ts';
+import { addressAt, holds, isIpv6, parseAddress, parseNetwork } from './address.ts';
+import type { Node } from './objects.ts';
 
 /**
  * The cluster's IPv6 addresses. All follow from the setting `ipv6Prefix`, a private /48, and from IPv4 addresses: so boards agree on
@@ -42,4 +43,9 @@ export function withoutPlannedCidr(podCidrs: readonly string[]): readonly string
     holds('fd00::/8', second.split('/')[0] ?? '') &&
     second === podIpv6Cidr(prefixOf(second), first);
   return isPlanned ? [first] : podCidrs;
+}
+
+/** The Node's IPv6 address; undefined while the board has IPv6 switched off. */
+export function nodeIpv6(node: Node | undefined): string | undefined {
+  return node?.status?.addresses?.find(({ type, address }) => type === 'InternalIP' && isIpv6(address))?.address;
 }

@@ -38,7 +38,7 @@ export class NetIpv6 {
   }
 
   /**
-   * Adds the address, written with its prefix length, unless the interface has it.
+   * Adds the address, written with its prefix length, in place of any other of its network.
    *
    * @param isHidden the kernel takes it as a source only where a route names it, and makes no route for its network
    */
@@ -47,7 +47,9 @@ export class NetIpv6 {
     { device, isHidden }: { device: string; isHidden: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    if ((await this.#ip(['-o', 'address', 'show', 'dev', device], signal)).includes(` ${cidr} `)) return;
+    const listed = await this.#ip(['-o', 'address', 'show', 'dev', device, 'to', cidr], signal);
+    if (listed.includes(` ${cidr} `)) return;
+    if (listed !== '') await this.#ip(['address', 'flush', 'dev', device, 'to', cidr], signal);
     const flags = isHidden ? ['preferred_lft', '0', 'noprefixroute'] : [];
     await this.#ip(['address', 'replace', cidr, 'dev', device, 'nodad', ...flags], signal);
   }

@@ -1,3 +1,4 @@
+import { nodeIpv6 } from '../api/ipv6-plan.ts';
 import { INGRESS_SERVICE } from '../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
@@ -105,6 +106,30 @@ export async function publishEngine(
     .get(endpointSlices, namespace, name, { signal, resourceVersion: '0' })
     .catch(() => undefined);
   await publishSlice(client, wanted, found, signal);
+  const ipv6 = nodeIpv6(node);
+  if (ipv6 !== undefined) await publishIpv6(client, { service, ipv4: wanted, address: ipv6 }, signal);
+}
+
+/** Makes the Service dual-stack, and adds the slice's IPv6 twin. */
+async function publishIpv6(
+  client: ApiClient,
+  { service, ipv4, address }: { service: string; ipv4: EndpointSlice; address: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const { namespace } = INGRESS_SERVICE;
+  const [name, cached] = [`${ipv4.metadata?.name}.ipv6`, { signal, resourceVersion: '0' }];
+  const endpoints = (ipv4.endpoints ?? []).map((endpoint) => ({ ...endpoint, addresses: [address] }));
+  const twin: EndpointSlice = { ...ipv4, metadata: { ...ipv4.metadata, name }, addressType: 'IPv6', endpoints };
+  await publishSlice(
+    client,
+    twin,
+    await client.get(endpointSlices, namespace, name, cached).catch(() => undefined),
+    signal,
+  );
+  const found = await client.get(services, namespace, service, cached).catch(() => undefined);
+  if (found?.spec?.ipFamilyPolicy !== 'SingleStack') return;
+  const body = { spec: { ipFamilyPolicy: 'PreferDualStack' } };
+  await client.patch(services, { namespace, name: service }, { type: 'merge', body }, { signal });
 }
 
 /** The addresses at which the home reaches the Service. */

@@ -1,5 +1,6 @@
 import { CERTIFICATE_NOTES, type CertificateNote } from '../api/certificate-notes.ts';
 import { HOME_AUTHORITY } from '../api/home-authority.ts';
+import { nodeIpv6 } from '../api/ipv6-plan.ts';
 import { INGRESS_SERVICE, isEngineService } from '../api/load-balancer.ts';
 import type { Ingress } from '../api/objects.ts';
 import { LastingEvents } from '../client/lasting-events.ts';
@@ -154,9 +155,10 @@ export class RouteServer {
     this.#keeper.want(wanted, acme);
     const thumbprint = wanted.length === 0 ? undefined : await this.#keeper.thumbprint(signal);
     const trustedProxies = readSources(clusterSetting(settings, 'trustedProxies').join()).ranges;
+    const ipv6Address = nodeIpv6(this.#caches.nodes.lister.get('', this.#options.nodeName));
     const { files, problems } = await this.#admission.admit(
       plan,
-      { address, certificates, thumbprint, trustedProxies },
+      { address, ipv6Address, certificates, thumbprint, trustedProxies },
       signal,
     );
     const text = JSON.stringify([...files]);

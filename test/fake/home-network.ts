@@ -38,7 +38,7 @@ export class HomeNetwork {
   }
 
   /** Makes a pod as the runtime does, with the first plugin of the configuration list at `path`. */
-  pod(name: string, board: NetworkNamespace, path: string): NetworkNamespace {
+  pod(name: string, board: Pick<NetworkNamespace, 'name' | 'prefix'>, path: string): NetworkNamespace {
     const pod = this.namespace(name);
     const { plugins, ...rest } = JSON.parse(readFileSync(path, 'utf8')) as {
       plugins: { type: string; ipam: object }[];

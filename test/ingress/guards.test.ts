@@ -1,5 +1,7 @@
 import { createServer } from 'node:http';
 import t from 'tap';
+import { INGRESS_PORTS } from '../../src/api/load-balancer.ts';
+import { ask } from './rig/ask.ts';
 import { EngineRig, reasonsOf } from './rig/engine-rig.ts';
 import { basic, HTPASSWD } from './rig/htpasswd.ts';
 import { ingress, secret } from './rig/objects.ts';
@@ -33,6 +35,26 @@ for (const version of VERSIONS) {
   void t.test(`guards, with HAProxy ${version}`, { skip }, async (t) => {
     const rig = await EngineRig.open(version);
     t.teardown(async () => rig.close());
+
+    await t.test('the engine listens at an IPv6 address too, and ranges hold for their own family', async (t) => {
+      const only = (host: string, range: string) => ingress({ host, annotations: { 'whitelist-source-range': range } });
+      await rig.serve([only('four.test', '127.0.0.0/8'), only('six.test', '::/0, ::1')], [], { ipv6Address: '::1' });
+      const statuses = async (address: string): Promise<number[]> =>
+        Promise.all(
+          ['four.test', 'six.test'].map(
+            async (host) => (await ask({ address, port: INGRESS_PORTS.http }, host, '/', {})).status,
+          ),
+        );
+      t.same(
+        [await statuses(rig.address), await statuses('::1')],
+        [
+          [200, 403],
+          [403, 200],
+        ],
+      );
+      await rig.serve([ingress({ host: 'early.test' })], [], { ipv6Address: 'fd3c:91a7:5e02::1' });
+      t.equal(await rig.say('early.test', '/'), 'a /', 'and starts before the board has it');
+    });
 
     await t.test('a guard that cannot be followed closes its path, and no other', async (t) => {
       const problems = await rig.serve(

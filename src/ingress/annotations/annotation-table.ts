@@ -14,10 +14,7 @@ const plain = (example: string, effect: string): AnnotationRow => ({ example, ef
 
 /** Annotations that take effect, by name without the prefix. */
 export const FOLLOWED = {
-  'allowlist-source-range': guard(
-    '192.168.1.0/24, 10.8.0.2',
-    'Only these clients are served. IPv6 ranges match nobody.',
-  ),
+  'allowlist-source-range': guard('192.168.1.0/24, 10.8.0.2', 'Only these clients are served.'),
   'whitelist-source-range': guard('192.168.1.0/24', 'The older name of `allowlist-source-range`.'),
   'denylist-source-range': guard('192.168.9.0/24', 'These clients get 403.'),
   'auth-type': guard('basic', 'Asks for a password. `digest` is not supported.'),

@@ -20,6 +20,8 @@ import {
 /** Settings that all frontends share. */
 export interface EngineOptions {
   readonly address: string;
+  /** The board's second address, where the engine listens too. */
+  readonly ipv6Address?: string | undefined;
   /** PEM bundles. The one for the host `` serves clients that name no other. */
   readonly certificates: readonly { readonly frontend: string; readonly host: string; readonly pem: string }[];
   /** The text behind the token on an ACME challenge's page; undefined: there are no such pages. */
@@ -97,7 +99,7 @@ function addRoute(config: ConfigFiles, route: Route & { rank: number }, shares: 
 }
 
 /** The lines by which HTTP comes in; none for a port that has streams alone. */
-function binds(config: ConfigFiles, frontend: Frontend, { address, certificates }: EngineOptions): string[] {
+function binds(config: ConfigFiles, frontend: Frontend, { address, ipv6Address, certificates }: EngineOptions): string[] {
   const { id, ports, streams, clientCheck } = frontend;
   const tls = (): string => {
     const lines = certificates
@@ -112,7 +114,9 @@ function binds(config: ConfigFiles, frontend: Frontend, { address, certificates 
   };
   return ports.flatMap(({ port, isTls, isUdp }) => {
     if (isUdp === true) return [];
-    const binding = { socket: `${address}:${port}`, tls: isTls ? tls() : '' };
+    // `transparent`: after a boot the engine may start before the agent has given the board that address.
+    const ipv6 = ipv6Address === undefined ? '' : `,[${ipv6Address}]:${port} transparent`;
+    const binding = { socket: `${address}:${port}${ipv6}`, tls: isTls ? tls() : '' };
     const line =
       streams === undefined ? `bind ${binding.socket} ${binding.tls}`.trim() : addStreams(config, frontend, binding);
     return line === undefined ? [] : `${line}${isTls ? ' alpn h2,http/1.1' : ''}`;

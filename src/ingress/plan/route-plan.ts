@@ -104,7 +104,7 @@ export interface Filters {
   readonly isClosed?: boolean;
   readonly redirectsToHttps?: boolean;
   readonly deniedSources?: readonly string[];
-  /** IPv4 addresses and ranges. An empty list admits nobody. */
+  /** Addresses and ranges. An empty list admits nobody. */
   readonly allowedSources?: readonly string[];
   readonly cors?: Cors;
   /** One of allowed source, password and login is enough; otherwise each must pass. */

@@ -1,4 +1,4 @@
-import { familyOf, holds, type IpFamily, isIpv4, isIpv6 } from '../../api/address.ts';
+import { familyOf, holds, type IpFamily, isIpv4 } from '../../api/address.ts';
 import { assignedAddresses, localNames, nameHolders } from '../../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';
@@ -45,11 +45,6 @@ export function planHolders(
     // Without any pod there is nothing to choose by: somebody still answers for the address, if not at its ports.
     return { address, boards: ranked(address, able.length > 0 ? able : boards), services: own };
   });
-}
-
-/** Whether the board has IPv6 switched on. */
-export function hasIpv6(node: Node | undefined): boolean {
-  return node?.status?.addresses?.some(({ type, address }) => type === 'InternalIP' && isIpv6(address)) === true;
 }
 
 /** Whether its owner wants the board to answer for no addresses. */

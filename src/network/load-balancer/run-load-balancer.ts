@@ -1,6 +1,7 @@
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { isIpv6 } from '../../api/address.ts';
+import { nodeIpv6 } from '../../api/ipv6-plan.ts';
 import { assignedAddresses } from '../../api/load-balancer.ts';
 import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { type EventRecorder, referenceTo } from '../../client/event-recorder.ts';
@@ -19,15 +20,7 @@ import { internalAddress } from '../pod-routes.ts';
 import { hearsNetwork } from './hears-network.ts';
 import { AddressHolder, type Claim } from './address-holder.ts';
 import { addressTable } from './address-table.ts';
-import {
-  candidates,
-  hasIpv6,
-  isExcluded,
-  namesOf,
-  planHolders,
-  type OwnNetwork,
-  type PlannedAddress,
-} from './holder-plan.ts';
+import { candidates, isExcluded, namesOf, planHolders, type OwnNetwork, type PlannedAddress } from './holder-plan.ts';
 import { MulticastNames } from './multicast-names.ts';
 
 export interface LoadBalancerOptions {
@@ -148,7 +141,7 @@ class LoadBalancer {
     const own: OwnNetwork | undefined = link?.addresses.find(({ prefixLength }) => prefixLength < 32);
     if (own === undefined) throw new Error(`The interface "${device}" has no address`);
     const boards = candidates(nodes.lister.list(), own);
-    const withIpv6 = [...boards.keys()].filter((name) => hasIpv6(nodes.lister.get('', name)));
+    const withIpv6 = [...boards.keys()].filter((name) => nodeIpv6(nodes.lister.get('', name)) !== undefined);
     const plan = planHolders(
       services,
       (namespace) => endpointSlices.lister.list(namespace),
@@ -222,5 +215,5 @@ const ASSIGNED = 'has-assigned-address';
 
 /** What decides whether the board may answer for addresses. */
 function placeOf(node: Node | undefined): string {
-  return node === undefined ? '' : `${internalAddress(node)} ${isExcluded(node)} ${hasIpv6(node)}`;
+  return node === undefined ? '' : `${internalAddress(node)} ${isExcluded(node)} ${nodeIpv6(node)}`;
 }

@@ -70,6 +70,7 @@ void t.test(
   (t) => {
     t.same(rightsOf('system:node:w1', 'system:nodes'), [
       `all: create ${CSR}/selfnodeclient.certificates.k8s.io`,
+      'all: get network-attachment-definitions.k8s.cni.cncf.io',
       'all: get,list,watch endpoints,namespaces,nodes,services',
       'all: get,list,watch endpointslices.discovery.k8s.io',
       'all: get,list,watch networkpolicies.networking.k8s.io,servicecidrs.networking.k8s.io',

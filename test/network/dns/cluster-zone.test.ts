@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { EndpointSlice, Service } from '../../../src/api/objects.ts';
 import { ClusterZone, type ZoneAnswer } from '../../../src/network/dns/cluster-zone.ts';
+import { reverseName } from '../../../src/network/dns/reverse-name.ts';
 import { serviceRecord } from '../../../src/network/dns/service-record.ts';
 
 /* Expectations are those of the Kubernetes DNS-Based Service Discovery specification 1.1.0; its sections are named. */
@@ -125,5 +126,19 @@ void t.test('ClusterZone forgets all names of a Service that is gone or changed'
   t.equal(brief(own.lookup('21.0.96.10.in-addr.arpa', 'PTR')), `PTR hello.default.${S}`);
   for (const name of ['hello', 'dns', 'else', 'nobody']) own.set('default', name, undefined);
   t.equal(brief(own.lookup(`default.${S}`, 'A')), 'noName', 'the namespace had its last Service');
+  t.end();
+});
+
+void t.test('names of IPv6 addresses in the prefix are ours to answer', (t) => {
+  const own = new ClusterZone({
+    domain: 'cluster.local',
+    ownCidrs: ['fd3c::/48'],
+    dnsService: { namespace: 'a', name: 'b' },
+  });
+  t.same(
+    ['fd3c::9', 'fd00::9'].map((address) => own.lookup(reverseName(address), 'PTR').kind),
+    ['noName', 'outside'],
+  );
+  t.match(own.lookup('fd3c--9.default.pod.cluster.local', 'AAAA'), { answers: [{ type: 'AAAA', data: 'fd3c::9' }] });
   t.end();
 });
