@@ -117,7 +117,7 @@ async function publishIpv6(
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace } = INGRESS_SERVICE;
-  const [name, cached] = [`${ipv4.metadata?.name}.ipv6`, { signal, resourceVersion: '0' }];
+  const [name, cached] = [`${ipv4.metadata?.name}.ipv6`, { signal, resourceVersion: '0' } as const];
   const endpoints = (ipv4.endpoints ?? []).map((endpoint) => ({ ...endpoint, addresses: [address] }));
   const twin: EndpointSlice = { ...ipv4, metadata: { ...ipv4.metadata, name }, addressType: 'IPv6', endpoints };
   await publishSlice(

@@ -56,9 +56,9 @@ function lost({ area, name }: Result): void {
   process.exitCode = 1;
 }
 
-/** `passed/` has the names of those that have passed. */
+/** `passed/` has the names of those that have passed; `LISTS` names another folder. */
 function keepPassed(area: string, tests: readonly Result[]): void {
-  const file = join(import.meta.dirname, 'passed', `${area}.txt`);
+  const file = join(import.meta.dirname, process.env['LISTS'] ?? 'passed', `${area}.txt`);
   const known = new Set(readLines(file).map(plain));
   for (const test of tests)
     if (test.state === 'passed') known.add(test.name);

@@ -98,7 +98,9 @@ void t.test('podNetwork and dnsServer', { timeout: 280_000 }, async (t) => {
     corefile,
     `cluster.local {\nkubernetes {\nkubeconfig ${kubeconfig} ${context}\n}\n}\ntest {\nhosts {\n192.0.2.53 coredns.test\n}\n}\n`,
   );
-  home.start(server, ['sh', '-c', 'exec "$0" -conf "$1" 2>&1', coredns, corefile]).stdout?.on('data', (text: Buffer) => t.comment(String(text)));
+  home
+    .start(server, ['sh', '-c', 'exec "$0" -conf "$1" 2>&1', coredns, corefile])
+    .stdout?.on('data', (text: Buffer) => t.comment(String(text)));
   const key = { namespace: 'kube-system', name: 'coredns' };
   const spec = { nodeName: 'n1', containers: [{ name: 'coredns', image: 'coredns' }] };
   await admin.create(pods, {

@@ -67,7 +67,7 @@ const SCENES: Readonly<Record<string, () => Promise<void>>> = {
       const lookup = async (...argv: string[]): Promise<string> =>
         rack.kubectl(['exec', ...IN_HOME, 'web', '--', 'nslookup', ...argv]);
       assert.ok((await lookup('-type=AAAA', 'web.home.svc.cluster.local')).includes(address));
-      assert.match(await lookup('-type=PTR', address), /web\.home\.svc/);
+      assert.match(await lookup(address), /web\.home\.svc/);
       const board = boardIpv6(PREFIX, boards.find(({ name }) => name === 'w1')?.address ?? '');
       assert.equal(await rack.exec('w2', ['curl', '-sSm', '20', `http://[${board}]:18080`]), 'web');
     }),

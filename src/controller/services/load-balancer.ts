@@ -180,11 +180,15 @@ class ServiceAddresses {
     const pool = this.#pool(wishOf(service).pool);
     const moved = (one: Service): Service =>
       one.spec?.type === 'LoadBalancer' ? withMovedAddresses(one, this.#surroundings.networks) : one;
-    const plan = planAddress(moved(service), {
-      pool,
-      services: informers.of(services).lister.list().map(moved),
-      reserved,
-    }, family);
+    const plan = planAddress(
+      moved(service),
+      {
+        pool,
+        services: informers.of(services).lister.list().map(moved),
+        reserved,
+      },
+      family,
+    );
     if ('addresses' in plan || plan.reason !== 'NoAddressPool') return plan;
     const { namespace, name } = NETWORK_SETTINGS;
     const how = `set loadBalancer in bramble.yaml and run bramble apply, or ${POOL_SETTING} in the ConfigMap ${namespace}/${name}`;

@@ -99,7 +99,11 @@ function addRoute(config: ConfigFiles, route: Route & { rank: number }, shares: 
 }
 
 /** The lines by which HTTP comes in; none for a port that has streams alone. */
-function binds(config: ConfigFiles, frontend: Frontend, { address, ipv6Address, certificates }: EngineOptions): string[] {
+function binds(
+  config: ConfigFiles,
+  frontend: Frontend,
+  { address, ipv6Address, certificates }: EngineOptions,
+): string[] {
   const { id, ports, streams, clientCheck } = frontend;
   const tls = (): string => {
     const lines = certificates

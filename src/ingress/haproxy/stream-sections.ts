@@ -30,7 +30,7 @@ export function addStreams(
   const sorted = streams.toSorted(
     (a, b) => Number(/^\w/.test(b.host)) - Number(/^\w/.test(a.host)) || b.host.length - a.host.length,
   );
-  const inner = (handling: string): string => `abns@bramble-${handling}-${socket.replace(':', '-')}`;
+  const inner = (handling: string): string => `abns@bramble-${handling}-${socket.replace(/,.*/, '').replace(':', '-')}`;
   const bind = (handling: string): string => `bind ${inner(handling)} accept-proxy ${tls}`;
   const choices = (stream: Stream): string[] => {
     const bounds = diceBounds(stream.backends);
