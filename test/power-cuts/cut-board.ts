@@ -60,7 +60,7 @@ export class CutBoard {
     await exec(['sh', '-ec', script, this.#options.disk]);
     await exec(['systemd-tmpfiles', '--remove', '--boot', AT_BOOT]);
     await mkdir(join(FOLDER, 'etc/cni/net.d'), { recursive: true });
-    const network = cniConfig({ podCidr: '10.211.7.0/24', mtu: 1500, hasIptables: false });
+    const network = cniConfig({ podCidrs: ['10.211.7.0/24'], mtu: 1500, hasIptables: false });
     await writeFile(join(FOLDER, 'etc/cni/net.d/10-bramble.conflist'), JSON.stringify(network));
   }
 

@@ -27,7 +27,7 @@ export interface DnsOptions {
   readonly endpointSlices: Informer<EndpointSlice>;
   readonly nodes: Informer<Node>;
   readonly nodeName: string;
-  /** Where to listen: the address of the pods' bridge. */
+  /** Where to listen: the address of the pods' bridge, or the board's under another CNI. */
   readonly listenAddress: string;
   readonly port?: number;
   /** `cluster.local` unless set. */
