@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { Agent, createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -151,13 +151,14 @@ const SORTS = {
   }),
 };
 const sockets: WebSocket[] = [];
+const agent = new Agent({ keepAlive: true });
 for (const [sort, ruleOf] of Object.entries(SORTS)) {
   const [times, reloadsBefore, cpuBefore] = [[] as number[], rig.reloads, process.cpuUsage()];
   let [asked, failed] = [0, 0];
   const over = new AbortController();
   const keepAsking = async (): Promise<void> => {
     for (; !over.signal.aborted; asked += 1, await sleep(5))
-      if ((await ask(engine, 'r1.test', '/', { from: address }).catch(() => undefined))?.status !== 200) failed += 1;
+      if ((await ask(engine, 'r1.test', '/', { from: address, agent }).catch(() => undefined))?.status !== 200) failed += 1;
   };
   const asking = keepAsking();
   for (let i = 0; i < changes; i += 1) {
@@ -185,5 +186,6 @@ for (const [sort, ruleOf] of Object.entries(SORTS)) {
   );
 }
 for (const socket of sockets) socket.terminate();
+agent.destroy();
 app.close();
 await Promise.all([stopPage(), stopBare(), end()]);

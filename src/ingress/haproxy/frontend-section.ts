@@ -73,6 +73,8 @@ export function addFrontend(
     `http-request track-sc0 ${routeField('owner')} table ${ROUTE_TABLE}`,
     `${answer(404, 'No route of this cluster is for this host and path.')} if ${isLost}`,
     ...(shares.size === 0 ? [] : [`http-request set-var(txn.dice) rand(${DICE})`, ...shares]),
+    // After a reload, a busy connection ends with its next answer, so that the client's next request meets the new routes.
+    'http-after-response set-header Connection close if { stopping } !{ status 101 }',
     `use_backend %[${routeField('backend')}]`,
   ]);
 }

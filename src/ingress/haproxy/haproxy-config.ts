@@ -20,6 +20,7 @@ const DEFAULTS = [
   'timeout server 1h',
   'timeout tunnel 24h',
   'option dontlognull',
+  'option idle-close-on-response',
   'option redispatch',
   'option http-keep-alive',
 ];
@@ -39,6 +40,8 @@ export function engineFiles(
     'user haproxy',
     'group haproxy',
     'chroot /var/lib/haproxy',
+    // After a reload, idle connections are closed within this time. Closing them at once would hit requests on their way.
+    'close-spread-time 700ms',
     // A shared cache would let a client resume at a port with client certificates what it began at another.
     ...(frontends.some(({ clientCheck }) => clientCheck !== undefined) ? ['tune.ssl.cachesize 0'] : []),
     'ssl-default-bind-options ssl-min-ver TLSv1.2',

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
+import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { request as secureRequest } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
@@ -15,6 +15,8 @@ export interface Question {
   /** The client's own certificate. */
   readonly identity?: { readonly cert: string; readonly key: string };
   readonly port?: number;
+  /** Each request has a connection of its own unless set. */
+  readonly agent?: Agent;
 }
 
 /** The answer of the test's apps: which one was asked, and what it saw. */
@@ -49,7 +51,7 @@ export async function ask(
     path,
     method,
     localAddress: from,
-    agent: false,
+    agent: question.agent ?? false,
     maxHeaderSize: 1 << 20,
     headers: { host, ...headers },
   };
