@@ -158,7 +158,8 @@ for (const [sort, ruleOf] of Object.entries(SORTS)) {
   const over = new AbortController();
   const keepAsking = async (): Promise<void> => {
     for (; !over.signal.aborted; asked += 1, await sleep(5))
-      if ((await ask(engine, 'r1.test', '/', { from: address, agent }).catch(() => undefined))?.status !== 200) failed += 1;
+      if ((await ask(engine, 'r1.test', '/', { from: address, agent }).catch(() => undefined))?.status !== 200)
+        failed += 1;
   };
   const asking = keepAsking();
   for (let i = 0; i < changes; i += 1) {

@@ -185,8 +185,8 @@ export class RouteServer {
   /** Leaves the troubles of certificates where `bramble status` reads them. */
   async #note(notes: readonly CertificateNote[], signal: AbortSignal): Promise<void> {
     const annotations = { [CERTIFICATE_NOTES]: JSON.stringify(notes.slice(0, NOTES_MAX)) };
-    for (const service of this.#caches.services.lister.list(INGRESS_SERVICE.namespace).filter(isEngineService))
-      await this.#notes.write(service, annotations, signal);
+    const own = this.#caches.services.lister.list(INGRESS_SERVICE.namespace).filter(isEngineService);
+    await Promise.all(own.map(async (service) => this.#notes.write(service, annotations, signal)));
   }
 
   #tell(topic: string, problems: readonly Problem[]): void {

@@ -17,7 +17,8 @@ import { StatusWriter } from './status-writer.ts';
 const GATEWAY = 'bramble/gateway';
 /** A Service this young may be that of a Gateway that this board has not heard of yet. */
 const YOUNG_MS = 30_000;
-const WRITES_MIN = 20;
+const CALLS_AT_ONCE = 16;
+const WRITES_MIN = 64;
 
 /** Gives each Gateway an address by a Service of its own in kube-system, and writes the statuses of Gateways and routes. */
 export class GatewayPublisher {
@@ -46,20 +47,24 @@ export class GatewayPublisher {
     const [problems, failures]: [Problem[], unknown[]] = [[], []];
     const attempt = async (step: Promise<unknown>): Promise<unknown> =>
       step.catch((error: unknown) => failures.push(error));
-    for (const planned of plan.gateways)
-      if (planned.ports.length > 0) await attempt(this.#publishService(planned, problems, signal));
     const addresses = (planned: PlannedGateway): string[] => addressesOf(this.#serviceOf(planned));
-    // Serving a change goes before reporting the last one, but each round writes some statuses.
+    const statuses = statusesOf(plan, objects, { refused, addresses, time: rfc3339(nowMs) });
+    const served = plan.gateways.filter(({ ports }) => ports.length > 0).values();
     let written = 0;
-    for (const { object, status } of statusesOf(plan, objects, { refused, addresses, time: rfc3339(nowMs) })) {
-      const resource = Object.values(GATEWAY_RESOURCES).find(({ kind }) => kind === object.kind);
-      if (
-        resource !== undefined &&
-        (await attempt(this.#writer.write<KubeObject>(resource, object, status, signal))) === true
-      )
-        written += 1;
-      if (written >= WRITES_MIN && isOutdated()) break;
-    }
+    // The workers share both iterators. Serving a change goes before reporting the last one, but each round writes some statuses.
+    const work = async (): Promise<void> => {
+      for (const planned of served) await attempt(this.#publishService(planned, problems, signal));
+      for (const { object, status } of statuses) {
+        const resource = Object.values(GATEWAY_RESOURCES).find(({ kind }) => kind === object.kind);
+        if (
+          resource !== undefined &&
+          (await attempt(this.#writer.write<KubeObject>(resource, object, status, signal))) === true
+        )
+          written += 1;
+        if (written >= WRITES_MIN && isOutdated()) break;
+      }
+    };
+    await Promise.all(Array.from({ length: CALLS_AT_ONCE }, work));
     const left = this.#caches.services.lister
       .list(INGRESS_SERVICE.namespace)
       .filter(
@@ -71,7 +76,7 @@ export class GatewayPublisher {
     const old = left.filter(
       ({ metadata }) => Math.abs(nowMs - Date.parse(metadata?.creationTimestamp ?? '')) > YOUNG_MS,
     );
-    for (const { metadata } of old) await attempt(this.#deleteService(metadata?.name ?? '', signal));
+    await Promise.all(old.map(async ({ metadata }) => attempt(this.#deleteService(metadata?.name ?? '', signal))));
     return { problems, failures, isPending: old.length < left.length };
   }
 

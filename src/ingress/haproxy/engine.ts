@@ -199,7 +199,9 @@ async function reloadUnit(_mainFile: string, signal: AbortSignal): Promise<void>
 
 async function writeAll(folder: string, files: Files): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  for (const [name, text] of files) await writeFile(join(folder, basename(name)), text, { mode: 0o600 });
+  await Promise.all(
+    Array.from(files, async ([name, text]) => writeFile(join(folder, basename(name)), text, { mode: 0o600 })),
+  );
 }
 
 /** HAProxy's first alert, without the process id and the place in our files, which differ from one check to the next. */
