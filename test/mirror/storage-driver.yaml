@@ -1,6 +1,6 @@
 # The class `mirrored`, as upstream's storage suites for external drivers want it described:
 #   E2E_FLAGS=-storage.testdriver=$PWD/test/mirror/storage-driver.yaml SKIP='\[Disruptive\]|\[Serial\]|\[Feature:' \
-#     sh test/conformance/run.sh /var/tmp/e2e 'External.Storage'
+#     sh test/conformance/run.sh FOLDER 'External.Storage'
 StorageClass:
   FromExistingClassName: mirrored
 DriverInfo:
