@@ -38,7 +38,7 @@ export async function promoteBoards(names: readonly string[], options: PromoteOp
 }
 
 /** @param boards the control boards, and those that are to be */
-export function whyNotPromoted(boards: readonly KnownBoard[], members: readonly StoreMemberState[]): readonly string[] {
+function whyNotPromoted(boards: readonly KnownBoard[], members: readonly StoreMemberState[]): readonly string[] {
   const strays = members.filter(({ name }) => name !== '' && !boards.some(({ link }) => link.name === name));
   const versions = new Set(boards.map(({ state }) => state.release.version));
   // A board that is half way is not healthy yet.
