@@ -38,6 +38,8 @@ const log: Log = { ...silentLog, warn: say, error: say, part: () => log };
 export async function startOneBoard(version: Version): Promise<OneBoard> {
   if (Object.keys(networkInterfaces()).length > 0)
     throw new Error('this changes the network: run it by "sudo unshare --net"');
+  // HAProxy and pods are ended at this process's exit, which a signal would skip.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
   const { name } = BRIDGE;
   const network = [
     'link set lo up',

@@ -21,7 +21,6 @@ const folder = resolve(given);
 const { cluster, rig, end } = await startOneBoard(version);
 const programs = new SimulatedPods(cluster.admin, join(folder, 'bin/echo-basic'), rig.folder);
 process.on('exit', () => programs.endAll());
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 cluster.boards.isReady = (pod) => {
   if (pod.status?.podIP === undefined) return false;
   programs.start(pod).catch((error: unknown) => console.error('a pod does not start', error));

@@ -52,6 +52,8 @@ export function readListeners(
   const read: ReadListener[] = [];
   for (const parent of [gateway, ...sets]) {
     const earlier = read.filter(({ conflict }) => conflict === undefined).map(({ listener }) => listener);
+    // A listener that has lost to an earlier object is no rival within its own.
+    const rivals = [...earlier, ...parent.spec.listeners.filter((one) => conflictOf(one, earlier) === undefined)];
     for (const listener of parent.spec.listeners) {
       const { kinds, wrongKinds } = kindsOf(listener);
       const endsTls =
@@ -64,7 +66,7 @@ export function readListeners(
       const refusal = KINDS.has(listener.protocol)
         ? clients.refusal
         : { reason: 'UnsupportedProtocol', message: `Only ${[...KINDS.keys()].join(', ')} are served` };
-      const conflict = refusal === undefined ? conflictOf(listener, [...earlier, ...parent.spec.listeners]) : undefined;
+      const conflict = refusal === undefined ? conflictOf(listener, rivals) : undefined;
       read.push({
         listener,
         parent,

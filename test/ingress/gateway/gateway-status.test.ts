@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Condition, Gateway, GatewayRoute, Listener } from '../../../src/ingress/gateway/gateway-objects.ts';
 import { gatewayStatus, routeStatus } from '../../../src/ingress/gateway/gateway-status.ts';
 import { planGateways } from '../../../src/ingress/gateway/plan-gateways.ts';
-import { service, viewOf } from '../rig/objects.ts';
+import { metadataOf, service, viewOf } from '../rig/objects.ts';
 import { gateway, grant, HTTP, objectsOf, route } from './objects.ts';
 
 /** The expectations are those of Gateway API's conformance tests, 1.6, named in each row. */
@@ -93,6 +93,23 @@ void t.test('gatewayStatus() says whether the Gateway is accepted and has its ad
   t.has(statusOf(gateway('door', [HTTP]), [twice, route('foreign', {}, { namespace: 'other' })]).listeners?.[0], {
     attachedRoutes: 1,
   });
+  t.end();
+});
+
+void t.test("a ListenerSet's listener that loses to the Gateway harms no other", (t) => {
+  const door = gateway('door', [HTTP], { allowedListeners: { namespaces: { from: 'Same' } } });
+  const listeners = [
+    { ...HTTP, hostname: 'a.test' },
+    { name: 'tcp', port: 80, protocol: 'TCP' },
+  ];
+  const listenerSets = [
+    { kind: 'ListenerSet', metadata: metadataOf('home', 'more'), spec: { parentRef: { name: 'door' }, listeners } },
+  ];
+  const [planned] = planGateways({ ...objectsOf([door], []), listenerSets }, cluster).gateways;
+  t.same(
+    planned?.listeners.map(({ conflict }) => conflict?.reason ?? 'none'),
+    ['none', 'none', 'ProtocolConflict'],
+  );
   t.end();
 });
 
