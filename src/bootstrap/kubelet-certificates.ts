@@ -71,12 +71,17 @@ export async function runKubeletCertificates(options: KubeletCertificatesOptions
       altNames: [nodeName, address],
     },
   ];
+  let wasExpired = false;
   while (!signal.aborted) {
     let waitMs = CHECK_MS;
     for (const one of wanted) {
       try {
         const why = await renew(options, one, signal);
-        if (why !== EXPIRED || one.usage !== 'client auth') continue;
+        if (one.usage !== 'client auth') continue;
+        // Only once in a row: to a clock that is ahead, each new certificate looks dead.
+        const isRevived: boolean = why === EXPIRED && !wasExpired;
+        wasExpired = why === EXPIRED;
+        if (!isRevived) continue;
         // A request for a serving certificate that is made with the dead identity would never be approved.
         waitMs = RELOAD_MS;
         break;
