@@ -8,6 +8,7 @@ import { CountingRegistry } from '../fake/counting-registry.ts';
 import { type Day, during, hasTwoPlaces, type Stage, WITHOUT_FIRST } from './day.ts';
 import { listIn, NAMESPACE, template } from './household.ts';
 
+const OWN = `${NAMESPACE}-far`;
 const PASSWORD = 'ada:word';
 /** Boards pull ahead two to four minutes after a pod was made. */
 const AHEAD_SECONDS = 300;
@@ -15,7 +16,7 @@ const READY_SECONDS = 30;
 
 /** An app with a private `latest` image. */
 function objects({ first }: Stage, host: string, image: string): string {
-  const metadata = { namespace: NAMESPACE, name: 'far' };
+  const metadata = { namespace: OWN, name: 'far' };
   const stringData = { '.dockerconfigjson': JSON.stringify({ auths: { [host]: { auth: btoa(PASSWORD) } } }) };
   const pod = template(
     'far',
@@ -25,6 +26,7 @@ function objects({ first }: Stage, host: string, image: string): string {
     { imagePullSecrets: [{ name: 'far' }] },
   );
   const items = [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: OWN } },
     { apiVersion: 'v1', kind: 'Secret', metadata, type: 'kubernetes.io/dockerconfigjson', stringData },
     {
       apiVersion: 'apps/v1',
@@ -39,7 +41,7 @@ function objects({ first }: Stage, host: string, image: string): string {
 async function failOver(stage: Stage, registry: CountingRegistry, reference: string): Promise<void> {
   const { rack, all, first, until } = stage;
   const runsOn = async (boards: readonly string[]): Promise<boolean> =>
-    (await listIn<Pod>(rack, `/api/v1/namespaces/${NAMESPACE}/pods?labelSelector=app=far`)).some(
+    (await listIn<Pod>(rack, `/api/v1/namespaces/${OWN}/pods`)).some(
       (pod) => isPodReady(pod) && boards.includes(pod.spec?.nodeName ?? ''),
     );
   const others = all.filter((board) => board !== first);
@@ -98,7 +100,7 @@ export const NO_INTERNET: Day = {
       } finally {
         registry.close();
         await rack.restore();
-        await rack.tryKubectl(['delete', '-f', '-', '--cascade=foreground'], list);
+        await rack.tryKubectl(['delete', 'namespace', OWN, '--wait=false']);
       }
     });
   },
