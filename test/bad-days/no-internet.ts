@@ -100,7 +100,7 @@ export const NO_INTERNET: Day = {
       } finally {
         registry.close();
         await rack.restore();
-        await rack.tryKubectl(['delete', 'namespace', OWN, '--wait=false']);
+        await rack.tryKubectl(['delete', 'namespace', OWN]);
       }
     });
   },

@@ -51,6 +51,8 @@ export async function openStage(rack: Rack, isShort: boolean, signal: AbortSigna
 
 /** Plays one day from a household in order until all answers again. */
 export async function playDay(stage: Stage, day: Day, signal: AbortSignal): Promise<Outcome> {
+  // The day before may have ended with a boot.
+  if (day.prepare !== undefined) await aliveSince(stage.rack, Date.now(), PATIENCE_SECONDS * 1000, signal);
   const undo = await day.prepare?.(stage);
   try {
     return await playPrepared(stage, day, signal);
@@ -61,7 +63,7 @@ export async function playDay(stage: Stage, day: Day, signal: AbortSignal): Prom
 
 async function playPrepared(stage: Stage, day: Day, signal: AbortSignal): Promise<Outcome> {
   const { rack, visitors } = stage;
-  // The day before may have ended with a boot, and the API may still show the pods as they were.
+  // After a boot the API may still show the pods as they were.
   await aliveSince(rack, Date.now(), PATIENCE_SECONDS * 1000, signal);
   await stage.answering();
   const before = await setUp(rack, signal);
