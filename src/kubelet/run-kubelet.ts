@@ -20,6 +20,7 @@ import { RuntimeMetrics } from './runtime-metrics.ts';
 import { stopForShutdown } from './stop-for-shutdown.ts';
 
 const RUNTIME_RETRY_MS = 1000;
+const AMPLE_BYTES = 2 * 2 ** 30;
 
 /**
  * Runs the kubelet of this board until aborted: waits for the runtime, registers the Node, runs the pods bound to it,
@@ -94,7 +95,12 @@ function loops(
     images: parts.images,
     route,
     standby: () => standbyImagesOf(options.pullAhead ? reporter.node : undefined),
-    usedShare: async (signal: AbortSignal) => (await imagesUsage(parts, signal)).usedShare,
+    usedShare: async (signal: AbortSignal) => {
+      const { usedShare, totalBytes } = await imagesUsage(parts, signal);
+      // Where others fill the disk too, no images are removed for its share: free bytes count.
+      const isShared = options.evictionHard['imagefs.available'] === undefined;
+      return isShared && (1 - usedShare) * totalBytes > AMPLE_BYTES ? 0 : usedShare;
+    },
   };
   return [
     { run: async (signal) => runPullAhead({ ...ahead, clock, log: log.part('images') }, signal) },

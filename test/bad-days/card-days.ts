@@ -7,6 +7,8 @@ import { GUESTS, withPods } from './guests.ts';
 /** As in src/mirror/volume-mount.ts, which says why not `-o loop`. */
 const MOUNT =
   'device=$(losetup --find --show "$0"); exec 3<"$device"; losetup --detach "$device"; mount "$device" "$1"';
+/** The rack switches eviction for a full disk off. On a card of its own, the board has the defaults. */
+const CONFIG = 'upper/etc/bramble/config.yaml';
 const FILLER = '/var/lib/bramble/filler';
 
 /**
@@ -19,7 +21,7 @@ async function onSmallCard({ rack }: Stage, board: string): Promise<() => Promis
   const run = async (script: string): Promise<unknown> => exec(['sh', '-ec', script, image, aside, dir]);
   await rack.pull(board);
   await run(`rm -f "$0"; mkdir -p "$1"; mkfs.ext4 -q -m 0 -i 8192 "$0" $(($(du -sm "$2" | cut -f1) + 400))M; ${MOUNT}
-    cp -a "$2/." "$1"; mount --bind "$1" "$2"; umount "$1"`);
+    cp -a "$2/." "$1"; sed -i.rack /^evictionHard:/d "$1/${CONFIG}"; mount --bind "$1" "$2"; umount "$1"`);
   try {
     await rack.plug(board);
   } finally {
@@ -28,7 +30,7 @@ async function onSmallCard({ rack }: Stage, board: string): Promise<() => Promis
   return async () => {
     await rack.pull(board);
     await run(
-      `${MOUNT}; rm -rf "$2/upper" "$2/persistent"; cp -a "$1/upper" "$1/persistent" "$2"; umount "$1"; rm -d "$0" "$1"`,
+      `${MOUNT}; mv "$1/${CONFIG}.rack" "$1/${CONFIG}"; rm -rf "$2/upper" "$2/persistent"; cp -a "$1/upper" "$1/persistent" "$2"; umount "$1"; rm -d "$0" "$1"`,
     );
     await rack.plug(board);
   };
