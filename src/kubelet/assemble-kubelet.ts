@@ -17,6 +17,7 @@ import { DeviceDrivers } from './devices/device-drivers.ts';
 import { PodDevices } from './devices/pod-devices.ts';
 import { GoBackoff } from './go-backoff.ts';
 import { ImagePuller } from './image/image-puller.ts';
+import { mendingLostBlobs } from './image/lost-blobs.ts';
 import { fromRegistry, HOSTS_FOLDERS, type PullRoute, throughBoards } from './image/pull-route.ts';
 import { readPullSecrets } from './image/read-pull-secrets.ts';
 import { registryAnswers } from './image/registry-reach.ts';
@@ -150,7 +151,8 @@ export function assembleKubelet(context: KubeletContext): AssembledKubelet {
     kubelet: () => kubelet,
   });
   const lease = makeLease(context, reporter, solePods);
-  const route = makePullRoute(context, reporter);
+  const socket = options.runtimeEndpoint.replace('unix://', '');
+  const route = mendingLostBlobs(makePullRoute(context, reporter), parts.images, socket);
   const deps: KubeletDeps = makeDeps(context, {
     route,
     hold: async (pod, signal) => solePods.hold(pod, signal),

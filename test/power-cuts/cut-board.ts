@@ -69,7 +69,7 @@ export class CutBoard {
     const { client, cgroupRoot } = this.#options;
     // The pod network does this every few minutes.
     await freeLeftoverAddresses(new Set(), Date.now() + 3_600_000);
-    const { channel } = await this.#startContainerd();
+    const { channel, socket } = await this.#startContainerd();
     const real = defaultParts(channel, process.env['BRAMBLE_LOG_LEVEL'] ? createLog('kubelet') : silentLog);
     const idle = testParts(real.runtime, real.images);
     const parts = { ...real, restartTimer: idle.restartTimer, runServer: idle.runServer.bind(idle) };
@@ -77,9 +77,11 @@ export class CutBoard {
     const dns = { clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local', resolvConf: '/dev/null' };
     const own = { nodeName: NODE, nodeIps: ['192.0.2.7'], staticPodDir: join(FOLDER, 'manifests'), evictionHard: {} };
     const stop = new AbortController();
-    const ended = runKubeletWith(parts, { ...own, ...dns, client, server, cgroupRoot }, stop.signal).catch(
-      () => undefined,
-    );
+    const ended = runKubeletWith(
+      parts,
+      { ...own, ...dns, client, server, cgroupRoot, runtimeEndpoint: `unix://${socket}` },
+      stop.signal,
+    ).catch(() => undefined);
     this.#kubelet = { stop, ended };
     return parts;
   }

@@ -9,6 +9,7 @@ import { NeighbourLink } from '../../../src/autonomy/neighbour-link.ts';
 import type { ApiClient } from '../../../src/client/api-client.ts';
 import { CriImages } from '../../../src/host/cri/cri-images.ts';
 import { ImagePuller } from '../../../src/kubelet/image/image-puller.ts';
+import { mendingLostBlobs } from '../../../src/kubelet/image/lost-blobs.ts';
 import { throughBoards } from '../../../src/kubelet/image/pull-route.ts';
 import { blobFolder, blobsOf, dropLayers } from '../../../src/kubelet/image/sharing/content-store.ts';
 import { createAuthority } from '../../../src/pki/pki.ts';
@@ -90,7 +91,7 @@ void t.test(
         client: { create } as unknown as ApiClient,
         node: (): Node => ({ apiVersion: 'v1', kind: 'Node', metadata: { annotations } }),
       };
-      const route = throughBoards({
+      const shared = throughBoards({
         ...api,
         link,
         images,
@@ -100,6 +101,7 @@ void t.test(
         clock,
         log,
       });
+      const route = mendingLostBlobs(shared, images, containerd.socket);
       const pull = async (image: string, secrets: readonly Secret[] = []): Promise<unknown> =>
         new ImagePuller({ images, clock, route, events: { emit: () => undefined } })
           .ensure(podOf({}), containerOf('main', { image, imagePullPolicy: 'Always' }), secrets, undefined, signal)
@@ -153,6 +155,10 @@ void t.test(
     await w1.pull(damaged.name);
     for (const { path, bytes } of await w1.layersOf(damaged.reference)) await writeFile(path, randomBytes(bytes));
     t.equal(await w2.pull(damaged.name), 'pulled', 'a damaged copy is passed over');
+
+    const lost = await blobsOf(await blobFolder(w3.images, signal), site.reference);
+    for (const { path } of lost) await rm(path);
+    t.same([lost.length, await w3.pull(site.name)], [4, 'pulled'], 'blobs that a power cut has lost are fetched again');
 
     const own = push('private:1');
     registry.passwords.set('private', 'ada:word');

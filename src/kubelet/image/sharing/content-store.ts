@@ -69,8 +69,13 @@ export async function dropLayers(images: Images, socket: string, signal: AbortSi
   const layers = new Map<string, number>();
   for (const reference of (await images.list(signal)).flatMap(({ repoDigests }) => repoDigests))
     for (const { digest, bytes, isLayer } of await blobsOf(folder, reference)) if (isLayer) layers.set(digest, bytes);
-  if (layers.size > 0) await exec(['ctr', '-a', socket, '-n', 'k8s.io', 'content', 'rm', ...layers.keys()], { signal });
+  if (layers.size > 0) await removeBlobs([...layers.keys()], socket, signal);
   return layers.values().reduce((sum, bytes) => sum + bytes, 0);
+}
+
+/** Takes blobs out of containerd's records; it removes their files soon after. */
+export async function removeBlobs(digests: readonly string[], socket: string, signal: AbortSignal): Promise<void> {
+  await exec(['ctr', '-a', socket, '-n', 'k8s.io', 'content', 'rm', ...digests], { signal });
 }
 
 function mediaTypeOf({ mediaType, manifests }: Manifest): string {
