@@ -7,7 +7,7 @@ import type { Answer } from './http-client.ts';
 
 /**
  * What an API server answers to good and bad objects. test/testdata/answers has the objects, and beside them the answers of
- * kube-apiserver 1.36.3 (record-answers.ts asks it).
+ * kube-apiserver 1.36.3 (record-answers.ts asks it), with 1.37's changes to autoscalers and `maxUnavailable` written in.
  */
 export const AREAS = ['workloads', 'batch', 'networking', 'policy', 'autoscaling', 'server', 'warnings'] as const;
 

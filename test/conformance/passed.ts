@@ -89,9 +89,11 @@ function keepBeyond(area: string, tests: readonly Result[]): void {
 
 const report = process.argv[2];
 if (!report) throw new Error('usage: node test/conformance/passed.ts <report, as JUnit XML>');
-for (const [area, tests] of Map.groupBy(results(readFileSync(report, 'utf8')), (one) => one.area)) {
+const all = results(readFileSync(report, 'utf8'));
+const isBeyondRun = all.some(({ isBeyond, state }) => isBeyond && state !== 'not run');
+for (const [area, tests] of Map.groupBy(all, (one) => one.area)) {
   const listed = tests.filter(({ isBeyond, state }) => !isBeyond && state !== 'not run');
   const beyond = tests.filter(({ isBeyond }) => isBeyond);
   if (listed.length > 0) keepPassed(area, listed);
-  if (beyond.some(({ state }) => state !== 'not run')) keepBeyond(area, beyond);
+  if (isBeyondRun && beyond.length > 0) keepBeyond(area, beyond);
 }
