@@ -64,7 +64,8 @@ void t.test('every kind’s columns make cells of the emptiest object', (t) => {
     for (const { name, cell } of columnsOf(kind)) {
       // Only what a schema requires.
       const claim = { source: {}, attacher: 'x', nodeName: 'x', drivers: [], pool: { name: 'x' } };
-      const spec = { containers: [], signerName: 'x', priorityLevelConfiguration: { name: 'x' }, ...claim };
+      const newer = { podName: 'x', serviceAccountName: 'x', taint: { key: 'x', effect: 'None' } };
+      const spec = { containers: [], signerName: 'x', priorityLevelConfiguration: { name: 'x' }, ...claim, ...newer };
       const named = { handler: 'x', driverName: 'x', storageClassName: 'x' };
       const object = { metadata: { name: 'x' }, spec, roleRef: {}, revision: 1, addressType: 'IPv4', ...named };
       t.not(cell(object, 0), undefined, `${kind.kind} ${name}`);
