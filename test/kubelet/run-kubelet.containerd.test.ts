@@ -117,7 +117,7 @@ void t.test(
       t.match(node.metadata?.labels, { 'kubernetes.io/hostname': NODE, 'node-role.kubernetes.io/worker': '' });
       t.match(node.status?.nodeInfo, {
         containerRuntimeVersion: /^containerd:\/\/[12]\./,
-        kubeletVersion: 'v1.36.0+bramble',
+        kubeletVersion: 'v1.37.0+bramble',
       });
       t.ok(await cluster.client.get(leases, 'kube-node-lease', NODE));
       for (const name of ['plugins', 'plugins_registry'])

@@ -215,7 +215,7 @@ void t.test('an HTTP probe follows redirects on its host only, and 399 is the la
       NEVER,
     );
 
-  t.same(await ask('/ok'), { outcome: 'success', output: 'kube-probe/1.36' });
+  t.same(await ask('/ok'), { outcome: 'success', output: 'kube-probe/1.37' });
   t.equal((await ask('/here')).outcome, 'success');
   t.match(await ask('/away'), { outcome: 'warning', output: /^Probe terminated redirects/ });
   t.same(await ask('/500'), { outcome: 'failure', output: 'HTTP probe failed with statuscode: 500' });
