@@ -155,3 +155,34 @@ void t.test('an object with very many faults gets a bounded answer', async (t) =
   const overlapping = { metadata: { name: 'overlap' }, template: templateWith({}, { volumes }) };
   t.match((await send('POST', `${CORE}/podtemplates?dryRun=All`, overlapping)).headers.warning, 'overlapping paths');
 });
+
+void t.test('a pod that gets a deadline is counted by the quota of terminating pods', async (t) => {
+  const hard = { pods: '0' };
+  await send('POST', '/api/v1/namespaces', { metadata: { name: 'timed' } });
+  const root = '/api/v1/namespaces/timed';
+  await send('POST', `${root}/serviceaccounts`, { metadata: { name: 'default' } });
+  await send('POST', `${root}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard, scopes: ['Terminating'] } });
+  await send('PATCH', `${root}/resourcequotas/q/status`, { status: { hard, used: hard } }, MERGE);
+  t.equal((await send('POST', `${root}/pods`, { ...templateWith(), metadata: { name: 'web' } })).code, 201);
+  const change = async (body: object): Promise<Answer> => send('PATCH', `${root}/pods/web?dryRun=All`, body, MERGE);
+  await until(async () =>
+    /exceeded quota/.test(JSON.stringify((await change({ spec: { activeDeadlineSeconds: 9 } })).json)),
+  );
+  t.equal((await change({ metadata: { labels } })).code, 200);
+});
+
+void t.test("a custom object's finalizer needs no domain", async (t) => {
+  await send('POST', DEFINITIONS, {
+    metadata: { name: 'hedges.example.com' },
+    spec: {
+      group: 'example.com',
+      scope: 'Cluster',
+      names: { kind: 'Hedge', plural: 'hedges' },
+      versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+    },
+  });
+  const path = '/apis/example.com/v1/hedges';
+  await until(async () => (await call(cluster, 'GET', path)).code === 200);
+  const metadata = { name: 'box', finalizers: ['trim'] };
+  t.equal((await send('POST', path, { apiVersion: 'example.com/v1', kind: 'Hedge', metadata })).code, 201);
+});

@@ -14,7 +14,7 @@ const UNCOUNTED = new Set([
   'localsubjectaccessreviews.authorization.k8s.io',
 ]);
 /** Kinds whose changes use more, or less: others only count when they are made. */
-const CHANGING = new Set(['services', 'persistentvolumeclaims']);
+const CHANGING = new Set(['pods', 'services', 'persistentvolumeclaims']);
 
 /**
  * Keeps a namespace within its quotas (apiserver plugin/resourcequota). What an object uses is added to the quota's status
@@ -33,7 +33,7 @@ export function resourceQuota(clock: Clock): AdmissionPlugin {
     },
     async validate(attributes) {
       const { registry, namespace, kind, object } = attributes;
-      if (object === null) return;
+      if (object === null || isSamePodUse(attributes)) return;
       const quotas = await registry.list<ResourceQuota>('resourcequotas', namespace, { freshness: 'cache' });
       const resource = qualifiedResource(kind);
       const matching = quotas.filter((quota) => quotaMatches(quota, resource, object));
@@ -44,6 +44,13 @@ export function resourceQuota(clock: Clock): AdmissionPlugin {
       for (const { quota, more } of requests) if (Object.keys(more).length > 0) await write(attributes, quota, more);
     },
   };
+}
+
+/** A plain update of a pod can change one thing that quotas see: a deadline moves it to the scope Terminating. */
+function isSamePodUse({ operation, kind, subresource, object, oldObject }: AdmissionAttributes): boolean {
+  if (operation !== 'UPDATE' || subresource !== '' || qualifiedResource(kind) !== 'pods') return false;
+  const [now, before] = [object, oldObject].map((pod) => (pod as Pod).spec?.activeDeadlineSeconds === undefined);
+  return now === before;
 }
 
 /** What the quota has to take up. @throws StatusError Forbidden: the object does not say enough, or the quota is not counted yet */

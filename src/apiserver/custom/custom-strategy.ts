@@ -25,6 +25,7 @@ export function customStrategy(version: DefinitionVersion, schema: CustomSchema,
   );
   return {
     allowUnconditionalUpdate: false,
+    takesAnyFinalizer: true,
     prepareForCreate({ metadata }, { kind }) {
       if (state.isTerminating)
         throw forbidden(

@@ -49,8 +49,6 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
   const context = strategyContext(core, request);
   ensureNamespace(object, view, request.namespace);
   if (view.strategy.review !== undefined) return review(core, request, object, context);
-  if (metaOf(object).resourceVersion)
-    throw new StatusError('Unknown', 'resourceVersion should not be set on objects to be created');
   fillMeta(object, view, context.nowMs);
   dropRepeatedOwners(object, request.warn);
   view.kind.schema.applyDefaults(object);
@@ -67,6 +65,8 @@ async function createOnce(core: RegistryCore, request: ObjectRequest, object: Un
   for (const warning of warningsOf(view.resource, object, null)) request.warn(warning);
   view.strategy.canonicalize?.(object);
   if (request.isAdmitted) await core.admission.validate(attributes, signal);
+  if (metaOf(object).resourceVersion)
+    throw new StatusError('Unknown', 'resourceVersion should not be set on objects to be created');
   return store(core, request, object, named);
 }
 
