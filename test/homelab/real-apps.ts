@@ -11,7 +11,7 @@ import { condaPackage } from './packaged.ts';
 export const PROGRAMS =
   process.env['BRAMBLE_HOMELAB_DIR'] ?? join(import.meta.dirname, '../../node_modules/.cache/homelab');
 
-export const lacksConda = (): string | undefined =>
+const lacksConda = (): string | undefined =>
   (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, 'micromamba')))
     ? undefined
     : 'micromamba is not installed';

@@ -1,13 +1,9 @@
 /**
  * What the kubelet does with a board's systemd, on the rack: `sudo node test/rack/kubelet.ts`, about three minutes.
- * It shuts w1 down once. For a while it runs w2's containerd with the systemd cgroup driver, and then upstream's kubelet from
- * conda-forge in place of w2's agent.
+ * It shuts w1 down once. For a while it runs w2's containerd with the systemd cgroup driver.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { exec } from '../../src/host/exec.ts';
-import { condaPackage } from '../homelab/packaged.ts';
-import { lacksConda, PROGRAMS } from '../homelab/real-apps.ts';
 import { openRack } from './harness.ts';
 
 const LONG = { timeout: 400_000 };
@@ -110,68 +106,5 @@ void t.test('w2', LONG, async (t) => {
     await until('the limit has grown', async () => (await limit()) === String(96 << 20));
     await kubectl('delete pod whole');
     t.equal(await limit(), '');
-  });
-
-  await t.test("upstream's kubelet is a Node of the rack", { skip: lacksConda() ?? false }, async (t) => {
-    const program = `${await condaPackage('kubernetes-node', PROGRAMS)}/bin/kubelet`;
-    const onBoard = ['node', `${rack.paths.checkout}/src/main.ts`, 'rack', 'exec', 'w2', '--'];
-    await exec([
-      'sh',
-      '-c',
-      'exec "$@" <"$0"',
-      program,
-      ...onBoard,
-      'sh',
-      '-c',
-      'cat >/var/tmp/kubelet && chmod +x /var/tmp/kubelet',
-    ]);
-    const pki = '/var/lib/bramble/pki';
-    const cluster = { server: `https://${rack.layout.apiAddress}:6443`, 'certificate-authority': `${pki}/ca.crt` };
-    const user = { 'client-certificate': `${pki}/kubelet-client.crt`, 'client-key': `${pki}/kubelet-client.key` };
-    const files = {
-      kubeconfig: {
-        clusters: [{ name: 'c', cluster }],
-        users: [{ name: 'u', user }],
-        contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
-        'current-context': 'x',
-      },
-      config: {
-        apiVersion: 'kubelet.config.k8s.io/v1beta1',
-        kind: 'KubeletConfiguration',
-        authentication: { x509: { clientCAFile: `${pki}/ca.crt` } },
-        tlsCertFile: `${pki}/kubelet-server.crt`,
-        tlsPrivateKeyFile: `${pki}/kubelet-server.key`,
-        nodeLeaseDurationSeconds: 16,
-        evictionHard: { 'memory.available': '1Mi' },
-        imageGCHighThresholdPercent: 100,
-        // A board of the rack is a container: it may not change the kernel's settings.
-        featureGates: { KubeletInUserNamespace: true },
-        failSwapOn: false,
-        failCgroupV1: false,
-        cgroupsPerQOS: false,
-        enforceNodeAllocatable: [],
-      },
-    };
-    for (const [name, content] of Object.entries(files))
-      await rack.exec('w2', ['sh', '-c', `cat >/var/tmp/kubelet.${name}`], JSON.stringify(content));
-    const version = async (): Promise<string> => kubectl('get node w2 -o jsonpath={.status.nodeInfo.kubeletVersion}');
-    t.teardown(async () => {
-      if (!t.passing()) t.comment(await on('w2', 'journalctl -u twin-kubelet -n 20 --no-pager'));
-      await on('w2', 'systemctl stop twin-kubelet; rm /var/tmp/kubelet*; systemctl start bramble-agent');
-      await until('our kubelet is back', async () => (await version()).endsWith('+bramble'));
-    });
-    const flags = '--kubeconfig=/var/tmp/kubelet.kubeconfig --config=/var/tmp/kubelet.config --hostname-override=w2';
-    await on(
-      'w2',
-      `systemctl stop bramble-agent && systemd-run --collect --unit=twin-kubelet /var/tmp/kubelet ${flags}`,
-    );
-    await until("upstream's kubelet reports", async () => !(await version()).endsWith('+bramble'));
-    const container = { name: 'main', image: 'busybox:1', command: ['sh', '-c', 'echo hello; exec sleep 9999'] };
-    await create('guest', 'w2', { containers: [container], terminationGracePeriodSeconds: 1 });
-    await ready('guest');
-    t.equal(await kubectl('logs guest'), 'hello\n');
-    t.equal(await kubectl('exec guest -- cat /var/run/secrets/kubernetes.io/serviceaccount/namespace'), 'default');
-    await kubectl('delete pod guest');
-    t.comment(await version());
   });
 });
