@@ -1,5 +1,6 @@
 import type { Pod, Service } from '../../src/api/objects.ts';
 import { isPodActive, isPodReady } from '../../src/api/pod-facts.ts';
+import { CONTROL_TAINT } from '../../src/bootstrap/board-config.ts';
 import { type Rack, until } from '../rack/harness.ts';
 
 /** A small household: a site with two replicas and an Ingress, a database with a claim, a cache without one, and a long Job. */
@@ -158,6 +159,14 @@ export async function addressesIn(
   return until('all Services have addresses', read, { timeoutMs: 120_000, everyMs: 1000, signal });
 }
 
+/** On a shelf with fewer than two workers, lets pods onto the control boards, or keeps them away again. */
+export async function openControlBoards(rack: Rack, isOpen: boolean): Promise<void> {
+  if (rack.layout.boards.filter(({ role }) => role === 'worker').length >= 2) return;
+  const { key, effect } = CONTROL_TAINT;
+  await rack.tryKubectl(['taint', 'nodes', '-l', key, `${key}:${effect}${isOpen ? '-' : ''}`]);
+}
+
 export async function tearDown(rack: Rack): Promise<void> {
+  await openControlBoards(rack, false);
   await rack.tryKubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
 }

@@ -4,7 +4,16 @@ import { isPodActive, isPodReady } from '../../src/api/pod-facts.ts';
 import { type Rack, until } from '../rack/harness.ts';
 import { aliveSince } from '../rack/heartbeats.ts';
 import type { Day, Stage } from './day.ts';
-import { addressesIn, householdPods, listIn, placesIn, setUp, type Workload, workloadOf } from './household.ts';
+import {
+  addressesIn,
+  householdPods,
+  listIn,
+  openControlBoards,
+  placesIn,
+  setUp,
+  type Workload,
+  workloadOf,
+} from './household.ts';
 import { type App, APPS, Visitors } from './visitors.ts';
 
 export interface Outcome {
@@ -25,6 +34,7 @@ const LEASES = ['bramble-api-address', 'kube-scheduler', 'kube-controller-manage
 
 /** Sets the household up and begins to visit it. The caller stops the visitors. */
 export async function openStage(rack: Rack, isShort: boolean, signal: AbortSignal): Promise<Stage> {
+  await openControlBoards(rack, true);
   await setUp(rack, signal);
   const visitors = new Visitors(await addressesIn(rack, signal));
   const wait: Stage['until'] = async (what, check, seconds) =>
