@@ -94,20 +94,26 @@ void t.test('a family link only lists, and neither Secrets nor logs', (t) => {
 });
 
 void t.test('control boards, and nobody, have what they are known to have', (t) => {
+  const gatewayKinds = (suffix: string): string =>
+    'backendtlspolicies gatewayclasses gateways listenersets referencegrants grpcroutes httproutes tcproutes tlsroutes udproutes'
+      .split(' ')
+      .map((plural) => `${plural}${suffix}.gateway.networking.k8s.io`)
+      .join();
   t.same(rightsOf('system:bramble:control', 'system:bramble:control-boards'), [
     'all: create subjectaccessreviews.authorization.k8s.io',
     'all: create tokenreviews.authentication.k8s.io',
+    'all: create,get,list,watch customresourcedefinitions.apiextensions.k8s.io',
     'all: create,patch,update events,events.events.k8s.io',
     'all: create,update secrets',
     'all: get nodes/proxy',
     'all: get,list,watch endpointslices.discovery.k8s.io',
     'all: get,list,watch ingresses.networking.k8s.io,ingressclasses.networking.k8s.io',
     'all: get,list,watch nodes,secrets,services',
-    'all: list,watch customresourcedefinitions.apiextensions.k8s.io',
+    `all: list,watch ${gatewayKinds('')}`,
+    'all: list,watch configmaps,namespaces',
     'all: list,watch events,nodes,pods',
-    'all: list,watch gatewayclasses.gateway.networking.k8s.io,gateways.gateway.networking.k8s.io,grpcroutes.gateway.networking.k8s.io,httproutes.gateway.networking.k8s.io,referencegrants.gateway.networking.k8s.io',
-    'all: list,watch namespaces',
-    'all: update gatewayclasses/status.gateway.networking.k8s.io,gateways/status.gateway.networking.k8s.io,grpcroutes/status.gateway.networking.k8s.io,httproutes/status.gateway.networking.k8s.io',
+    `all: patch,update customresourcedefinitions.apiextensions.k8s.io [${gatewayKinds('')}]`,
+    `all: update ${gatewayKinds('/status')}`,
     'all: update ingresses/status.networking.k8s.io',
     'kube-system: create leases.coordination.k8s.io',
     'kube-system: create,delete,get,list,update secrets',
