@@ -66,6 +66,8 @@ async function serve(options: CopyServerOptions, signal: AbortSignal): Promise<v
       else void end(response, 500);
     });
   });
+  // The abort may have come while the keys were read.
+  if (signal.aborted) return;
   const stop = new AbortController();
   const close = (): void => {
     stop.abort();

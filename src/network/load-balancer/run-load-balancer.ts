@@ -14,6 +14,7 @@ import { createNetLinks, type NetLinks } from '../../host/net-links.ts';
 import { createNft, type Nft } from '../../host/nft.ts';
 import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
+import { unlessAborted } from '../../process/until-aborted.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import { LIFE_PORT, type PeerWatch } from '../peer-watch.ts';
 import { internalAddress } from '../pod-routes.ts';
@@ -91,7 +92,8 @@ class LoadBalancer {
   async run(signal: AbortSignal): Promise<void> {
     const { services, endpointSlices, nodes, rulesReady, rulesLost, recorder } = this.#options;
     services.addIndex(ASSIGNED, (service) => (assignedAddresses(service).length > 0 ? ['yes'] : []));
-    await Promise.all([services.synced(signal), endpointSlices.synced(signal), nodes.synced(signal), rulesReady]);
+    await Promise.all([services.synced(signal), endpointSlices.synced(signal), nodes.synced(signal)]);
+    await unlessAborted(rulesReady, signal);
     const wake = (): void => this.#changed.abort();
     rulesLost?.addEventListener('lost', () => ((this.#closed = undefined), wake()), { signal });
     const stops = [
