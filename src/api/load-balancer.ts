@@ -12,7 +12,7 @@ export const INGRESS_CONTROLLER = 'bramble/ingress';
  * Condition of a Service whose addresses the boards answer for. Without it the addresses in its status are another's:
  * MetalLB's, or a person's.
  */
-export const ADDRESS_ASSIGNED = 'bramble/AddressAssigned';
+const ADDRESS_ASSIGNED = 'bramble/AddressAssigned';
 
 /** The same for its IPv6 address. Releases without IPv6 do not look at it. */
 const IPV6_ASSIGNED = 'bramble/IPv6AddressAssigned';

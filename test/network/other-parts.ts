@@ -90,13 +90,15 @@ void t.test('podNetwork and dnsServer', { timeout: 280_000 }, async (t) => {
   t.equal(await resolve(laptop, API_NAME, `${BOARD}:10053`), 'ETIMEOUT', 'which does not answer the home');
 
   const [kubeconfig, corefile] = [join(home.folder, 'kubeconfig'), join(home.folder, 'Corefile')];
-  writeFileSync(kubeconfig, readFileSync(join(api.folder, 'kubeconfig'), 'utf8').replace('127.0.0.1', BOARD));
-  const cluster = (await api.kubectl(['config', 'view', '-o', 'jsonpath={.clusters[0].name}'])).trim();
-  await api.kubectl(['--kubeconfig', kubeconfig, 'config', 'set-cluster', cluster, '--tls-server-name=localhost']);
-  const context = (await api.kubectl(['config', 'current-context'])).trim();
+  const config = JSON.parse(readFileSync(join(api.folder, 'kubeconfig'), 'utf8')) as {
+    clusters: { cluster: object }[];
+  };
+  const fromPods = { server: api.url.replace('127.0.0.1', BOARD), 'tls-server-name': 'localhost' };
+  for (const { cluster } of config.clusters) Object.assign(cluster, fromPods);
+  writeFileSync(kubeconfig, JSON.stringify(config));
   writeFileSync(
     corefile,
-    `cluster.local {\nkubernetes {\nkubeconfig ${kubeconfig} ${context}\n}\n}\ntest {\nhosts {\n192.0.2.53 coredns.test\n}\n}\n`,
+    `cluster.local {\nkubernetes {\nkubeconfig ${kubeconfig} test\n}\n}\ntest {\nhosts {\n192.0.2.53 coredns.test\n}\n}\n`,
   );
   home
     .start(server, ['sh', '-c', 'exec "$0" -conf "$1" 2>&1', coredns, corefile])
