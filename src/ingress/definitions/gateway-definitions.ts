@@ -5,7 +5,7 @@ import { ROUTE_SCHEMAS } from './route-schemas.ts';
 import { object, type Schema, STRING } from './schema-parts.ts';
 
 /** The release of Gateway API whose standard channel these definitions follow. */
-export const GATEWAY_RELEASE = 'v1.6.3';
+const GATEWAY_RELEASE = 'v1.6.3';
 
 const column = (name: string, jsonPath: string): object => ({ name, type: 'string', jsonPath });
 const condition = (type: string): object => column(type, `.status.conditions[?(@.type=="${type}")].status`);
