@@ -42,7 +42,7 @@ for (const version of VERSIONS) {
       const statuses = async (address: string): Promise<number[]> =>
         Promise.all(
           ['four.test', 'six.test'].map(
-            async (host) => (await ask({ address, port: INGRESS_PORTS.http }, host, '/', {})).status,
+            async (host) => (await ask({ address, port: INGRESS_PORTS.http }, host, '/', { from: address })).status,
           ),
         );
       t.same(
