@@ -27,7 +27,7 @@ const SANDBOX_TIMEOUT_MS = 2 * RUNTIME_TIMEOUT_MS;
 /** What the runtime may take beyond the container's own grace. */
 const STOP_MARGIN_MS = RUNTIME_TIMEOUT_MS;
 
-/** containerd 1.7 leaves a shim behind for good when a start is cancelled half way: a start may take this long to finish. */
+/** containerd 1.7 can leave a shim behind when a start is cancelled half way: a start may take this long to finish. */
 const START_PATIENCE_MS = 30_000;
 
 interface ContainerdConfig {
