@@ -58,7 +58,7 @@ export class NeighbourLink {
     const options = { method: 'POST', signal: AbortSignal.timeout(ASK_MS) };
     const response = await this.#send(neighbour, options, JSON.stringify(question));
     const answer = await readJson(response);
-    if (response.statusCode !== 200) throw new Error(`${neighbour.name} refuses the question`);
+    if (response.statusCode !== 200) throw new Error(`${neighbour.name} does not answer at ${neighbour.address}`);
     return answer;
   }
 
