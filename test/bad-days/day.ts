@@ -56,6 +56,8 @@ export async function during(
     await Promise.all(boards.map(async (board) => rack.exec(board, ['sh', '-ec', harm])));
     await work();
   } finally {
+    // The work may have pulled a plug.
+    await rack.restore();
     await Promise.all(boards.map(async (board) => rack.tryExec(board, ['sh', '-c', cure])));
   }
 }
