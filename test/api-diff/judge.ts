@@ -44,8 +44,10 @@ export function isTaken({ code }: Pick<Verdict, 'code'>): boolean {
 export function steadyObject({ body }: Verdict, { kind, verbs }: Kind): unknown {
   // The server's own loops write these while the case runs, and a review's answer is not about decoding.
   const hasOwnStatus = /^(?:CustomResourceDefinition|PriorityLevelConfiguration)$/.test(kind) || verbs.length === 1;
+  // Go writes the empty status of a CSINode, whose one field belongs to a feature that is off.
+  const hasEmptyStatus = kind === 'CSINode' && isSameValue(body['status'], {});
   const metadata = { ...body.metadata, managedFields: undefined };
-  return steady({ ...body, metadata, ...(hasOwnStatus ? { status: undefined } : {}) });
+  return steady({ ...body, metadata, ...(hasOwnStatus || hasEmptyStatus ? { status: undefined } : {}) });
 }
 
 function steady(value: unknown): unknown {
