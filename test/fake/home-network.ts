@@ -51,7 +51,7 @@ export class HomeNetwork {
       `CNI_NETNS=/var/run/netns/${pod.name}`,
       'CNI_IFNAME=eth0',
     ];
-    const [program = '', ...args] = [...board.prefix, 'env', ...env, `CNI_PATH=${CNI}`, `${CNI}/${first?.type}`];
+    const [program, ...args] = [...board.prefix, 'env', ...env, `CNI_PATH=${CNI}`, `${CNI}/${first?.type}`];
     execFileSync(program, args, { input: JSON.stringify(config) });
     return pod;
   }
@@ -73,7 +73,7 @@ export class HomeNetwork {
 
   /** The answer to a TCP connection: `refused`, or `silent` after some seconds. */
   async ask(from: NetworkNamespace, address: string, port = 8080, seconds = 10): Promise<string> {
-    const [program = '', ...args] = [
+    const [program, ...args] = [
       ...from.prefix,
       'timeout',
       String(seconds),

@@ -123,7 +123,7 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
       storageClassName: 'mirrored',
       resources: { requests: { storage: '16Mi' } },
     };
-    const volumes = [...'abcdefg'].map((name) => ({ name, ephemeral: { volumeClaimTemplate: { spec } } }));
+    const volumes = 'a b c d e f g'.split(' ').map((name) => ({ name, ephemeral: { volumeClaimTemplate: { spec } } }));
     const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
     const container = {
       name: 'sleep',
