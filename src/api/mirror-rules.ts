@@ -195,7 +195,7 @@ export function acceptLoss(seen: SeenRecord, board: string): Verdict {
   return { ...marked, epoch, content: 'clean' };
 }
 
-/** The note of a copy that has every write which this record's writer has acknowledged. @public for the simulator */
+/** The note of a copy that has every write which this record's writer has acknowledged. */
 export function freshNote(record: MirrorRecord, session: string): CopyNote {
   return { ...partialNote(record), holds: record.epoch, session };
 }

@@ -1,5 +1,6 @@
 /** A start without the API, in the order of src/mirror/. It reads no record, so it may happen whatever the store holds by then. */
 import { boardsWith, type MirrorWriter } from '../../../src/api/mirror-record.ts';
+import { freshNote } from '../../../src/api/mirror-rules.ts';
 import { newPeer, swapAsWriter } from './board-steps.ts';
 import type { Board, Peer, Session, Steps, World } from './world.ts';
 
@@ -46,7 +47,7 @@ export function* adopt(world: World, board: Board, session: Session): Steps {
   for (const [name, peer] of session.peers) {
     const [other, { link }] = [world.board(name), peer];
     if (!peer.isRequired || link === undefined || board.session !== session) continue;
-    const note = rules.freshNote(session.record, writer.session);
+    const note = freshNote(session.record, writer.session);
     yield;
     if (other.link !== link) continue;
     other.note = note;
