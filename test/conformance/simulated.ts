@@ -24,7 +24,8 @@ import { NOT_BEYOND } from './beyond.ts';
 const AREAS = String.raw`\[sig-(api-machinery|auth|cli|instrumentation|architecture)\] .*\[Conformance\]`;
 /** What these look at is done by containers. */
 const NEED_BOARDS =
-  'Aggregator|Guestbook|IssuerDiscovery|Kubectl (describe|expose|logs)|Update Demo|mount (an API token|projected)|attaching pod';
+  'Aggregator|Guestbook|IssuerDiscovery|Kubectl (describe|expose|logs)|Update Demo|mount (an API token|projected)|attaching pod' +
+  '|ClusterTrustBundleProjection|Projected PodCertificate';
 const BEYOND_AREAS = String.raw`\[sig-(api-machinery|auth|cli|apps)\]`;
 const BEYOND_NEED_BOARDS = [
   'Kubectl (Port forwarding|exec|logs|copy|events|cluster-info)|Simple pod|kubectl debug',
