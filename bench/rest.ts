@@ -87,7 +87,7 @@ function cpuOf(root: number): Map<string, number> {
   for (const pid of [root, ...descendantsOf(root)].filter((one) => existsSync(`/proc/${one}`))) {
     const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
     const [, name = 'others'] =
-      /(?:main\.js\0|^(?:\S*\/)?)(store|server|agent|etcd|kube[\w-]+|containerd)\0/.exec(line) ?? [];
+      /(?:main\.js\0|^(?:[^\0]*\/)?)(store|server|agent|etcd|kube[\w-]+|containerd)\0/.exec(line) ?? [];
     if (!line.includes('rest-upstream')) sums.set(name, (sums.get(name) ?? 0) + cpuSeconds(pid));
   }
   return sums;
