@@ -10,7 +10,7 @@ import {
 } from './address.ts';
 import type { ServiceCIDR } from './objects.ts';
 
-/** Of a larger range, only so many addresses are given out by chance. */
+/** Addresses are drawn by chance from at most this many of a range. */
 const SIZE_MAX = 2 ** 32;
 
 /** A range that Services get addresses from. */

@@ -16,7 +16,7 @@ export interface RequestPlan {
   readonly namespace: string;
   /** Requests of each row; there are as many ConfigMaps. */
   readonly count: number;
-  /** Of all stores and API servers so far. */
+  /** Reads the processor time that all stores and API servers have used so far. */
   readonly cpuSeconds: () => Promise<number>;
   readonly signal: AbortSignal;
 }

@@ -12,7 +12,7 @@ import { untilVoting } from './remove-board.ts';
 import { type KnownBoard, knowBoards, obstacles } from './rollout.ts';
 
 interface PromoteOptions extends PowerOptions {
-  /** Of the cluster's authority. */
+  /** The hash of the cluster's authority. */
   readonly caHash: string;
   /** Asked once, before anything is changed. Throws to refuse. */
   readonly agree: () => Promise<void>;
