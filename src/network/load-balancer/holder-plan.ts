@@ -1,6 +1,6 @@
 import { familyOf, holds, type IpFamily, isIpv4 } from '../../api/address.ts';
 import { assignedAddresses, localNames, nameHolders } from '../../api/load-balancer.ts';
-import type { EndpointSlice, Node, Service } from '../../api/objects.ts';
+import type { Endpoint, EndpointSlice, Node, Service } from '../../api/objects.ts';
 import { textHash } from '../../api/text-hash.ts';
 import { internalAddress } from '../pod-routes.ts';
 
@@ -11,6 +11,11 @@ export interface PlannedAddress {
   readonly boards: readonly string[];
   /** Services that have the address. */
   readonly services: readonly Service[];
+}
+
+export interface OwnEndpoint {
+  readonly address: string;
+  readonly port: number;
 }
 
 /** Where this board stands. */
@@ -38,12 +43,31 @@ export function planHolders(
   return Array.from(users, ([address, own]) => {
     const family = familyOf(address);
     const boards = family === 'IPv4' ? all : withIpv6;
-    const local = own
-      .filter(({ spec }) => spec?.externalTrafficPolicy === 'Local')
-      .map((service) => boardsWithEndpoints(service, slicesOf(service.metadata?.namespace ?? ''), family));
+    const local = own.filter(isLocal).map(
+      (service) =>
+        new Set(
+          slicesFor(service, slicesOf, family)
+            .flatMap(readyIn)
+            .map(({ nodeName }) => nodeName),
+        ),
+    );
     const able = boards.filter((board) => local.every((some) => some.has(board)));
     // Without any pod there is nothing to choose by: somebody still answers for the address, if not at its ports.
     return { address, boards: ranked(address, able.length > 0 ? able : boards), services: own };
+  });
+}
+
+/** The TCP ports on a board to which visitors of the address are confined; none when any board's endpoints will do. */
+export function endpointsOn(
+  board: string,
+  { address, services }: PlannedAddress,
+  slicesOf: (namespace: string) => readonly EndpointSlice[],
+): readonly OwnEndpoint[] {
+  const slices = services.filter(isLocal).flatMap((service) => slicesFor(service, slicesOf, familyOf(address)));
+  return slices.flatMap((slice) => {
+    const ports = (slice.ports ?? []).flatMap(({ protocol = 'TCP', port }) => (protocol === 'TCP' ? (port ?? []) : []));
+    const own = readyIn(slice).filter(({ nodeName }) => nodeName === board);
+    return own.flatMap(({ addresses: [first = ''] }) => ports.map((port) => ({ address: first, port })));
   });
 }
 
@@ -84,16 +108,22 @@ export function namesOf(
   );
 }
 
-function boardsWithEndpoints(
+function isLocal({ spec }: Service): boolean {
+  return spec?.externalTrafficPolicy === 'Local';
+}
+
+function slicesFor(
   { metadata }: Service,
-  slices: readonly EndpointSlice[],
+  slicesOf: (namespace: string) => readonly EndpointSlice[],
   family: IpFamily,
-): ReadonlySet<string> {
-  const own = slices.filter(
+): readonly EndpointSlice[] {
+  return slicesOf(metadata?.namespace ?? '').filter(
     (slice) => slice.addressType === family && slice.metadata?.labels?.[SERVICE_NAME] === metadata?.name,
   );
-  const ready = own.flatMap(({ endpoints }) => endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
-  return new Set(ready.flatMap(({ nodeName }) => nodeName ?? []));
+}
+
+function readyIn({ endpoints }: EndpointSlice): readonly Endpoint[] {
+  return (endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
 }
 
 function ranked(address: string, boards: readonly string[]): readonly string[] {

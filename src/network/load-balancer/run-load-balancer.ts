@@ -21,8 +21,17 @@ import { internalAddress } from '../pod-routes.ts';
 import { hearsNetwork } from './hears-network.ts';
 import { AddressHolder, type Claim } from './address-holder.ts';
 import { addressTable } from './address-table.ts';
-import { candidates, isExcluded, namesOf, planHolders, type OwnNetwork, type PlannedAddress } from './holder-plan.ts';
+import {
+  candidates,
+  endpointsOn,
+  isExcluded,
+  namesOf,
+  planHolders,
+  type OwnNetwork,
+  type PlannedAddress,
+} from './holder-plan.ts';
 import { MulticastNames } from './multicast-names.ts';
+import { TakeoverGate } from './takeover-gate.ts';
 
 export interface LoadBalancerOptions {
   /** Run by whoever made them; may be shared. */
@@ -51,6 +60,7 @@ export interface LoadBalancerOptions {
 const SETTLE_MS = 50;
 const PART = 'load-balancer';
 const RETRY_MS = 2000;
+const GATE_MS = 500;
 const LISTEN_AGAIN_MS = 30_000;
 const SAY_AGAIN_MS = 10 * 60_000;
 
@@ -72,6 +82,7 @@ class LoadBalancer {
   readonly #holder: AddressHolder;
   readonly #said: LastingEvents;
   readonly #names: MulticastNames;
+  readonly #gate: TakeoverGate;
   #closed: string | undefined;
   #hadIpv6 = false;
   #changed = new AbortController();
@@ -82,6 +93,7 @@ class LoadBalancer {
     this.#clock = clock;
     this.#said = new LastingEvents(options.recorder, clock);
     this.#names = new MulticastNames({ address: options.nodeAddress, clock, log });
+    this.#gate = new TakeoverGate(clock);
     this.#links = links;
     this.#nft = nft;
     const mayAnnounce = async (signal: AbortSignal) => hearsNetwork(options.peers, links, device, signal);
@@ -129,7 +141,8 @@ class LoadBalancer {
         },
       );
       const wake = AbortSignal.any([signal, this.#changed.signal]);
-      await pause(this.#clock, isDone ? SAY_AGAIN_MS : RETRY_MS, wake);
+      const usualMs = this.#gate.isWaiting ? GATE_MS : SAY_AGAIN_MS;
+      await pause(this.#clock, isDone ? usualMs : RETRY_MS, wake);
       if (!signal.aborted) await pause(this.#clock, SETTLE_MS, signal);
     }
     await this.#holder.ended();
@@ -144,16 +157,17 @@ class LoadBalancer {
     if (own === undefined) throw new Error(`The interface "${device}" has no address`);
     const boards = candidates(nodes.lister.list(), own);
     const withIpv6 = [...boards.keys()].filter((name) => nodeIpv6(nodes.lister.get('', name)) !== undefined);
-    const plan = planHolders(
-      services,
-      (namespace) => endpointSlices.lister.list(namespace),
-      [...boards.keys()],
-      withIpv6,
-    );
+    const slicesOf = (namespace: string): readonly EndpointSlice[] => endpointSlices.lister.list(namespace);
+    const plan = planHolders(services, slicesOf, [...boards.keys()], withIpv6);
     await this.#close(plan.map(({ address }) => address).toSorted(), signal);
     const watched = new Set<string>();
     const claims = new Map<string, Claim>();
     for (const planned of plan) claims.set(planned.address, this.#claimOf(planned, watched));
+    const fresh = plan.filter(
+      ({ address }) => claims.get(address) === 'hold' && !this.#holder.addresses.includes(address),
+    );
+    const wanted = new Map(fresh.map((one) => [one.address, endpointsOn(this.#options.nodeName, one, slicesOf)]));
+    for (const address of await this.#gate.notYet(wanted)) claims.set(address, 'yield');
     // One more board that answers proves that this one is not deaf.
     if (watched.values().some((board) => this.#peers.isSilent(board)))
       for (const board of boards.keys()) if (board !== this.#options.nodeName) watched.add(board);
