@@ -1,27 +1,15 @@
-import type { Environment } from '../host/environment.ts';
-import type { Log } from '../process/log.ts';
-import { entriesSize } from '../raft/entry.ts';
 import type { Message } from '../raft/message.ts';
 import type { ReadState, SoftState } from '../raft/ready.ts';
-import type { Snapshot } from '../raft/snapshot.ts';
-import { AppendQueue } from './append-queue.ts';
-import { Applier } from './applier.ts';
+import type { Applier } from './applier.ts';
 import { MEMBER } from './auth/auth-change.ts';
 import { TokenTable } from './auth/token-table.ts';
 import type { Backend, MemberChange, RaftStatus } from './backend.ts';
-import { encodeCheckpoint, restoreCheckpoint } from './checkpoint.ts';
-import { Checkpointer } from './checkpointer.ts';
 import type { Change } from './command.ts';
 import type { Member as ApiMember } from './etcd-api/cluster.ts';
 import { EtcdError } from './etcd-api/etcd-error.ts';
 import { LeaderQuestions } from './leader-questions.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
-import type { CheckpointMeta } from './log/checkpoint-file.ts';
-import type { SegmentedLog } from './log/segmented-log.ts';
-import { LogStorage } from './log-storage.ts';
-import { randomId } from './member-info.ts';
 import { encodeMemberChange } from './membership-change.ts';
-import type { MemberSizes } from './member-sizes.ts';
 import { MembershipKeeper } from './membership-keeper.ts';
 import type { Identity, OpenedMember } from './open-member.ts';
 import { OwnRecord } from './own-record.ts';
@@ -31,31 +19,24 @@ import type { Link } from './peer/peer-link.ts';
 import { Peers } from './peer/peers.ts';
 import type { LinkTarget } from './peer/peers.ts';
 import { Proposer } from './proposer.ts';
-import { RaftLoop } from './raft-loop.ts';
-import type { RaftOwner } from './raft-loop.ts';
+import type { RaftLoop } from './raft-loop.ts';
 import { ReadBarrier } from './read-barrier.ts';
-import { isRenewal, recoveryCommands } from './renewals/renewal.ts';
-import type { RenewalsOwner } from './renewals/renewals.ts';
+import { isRenewal } from './renewals/renewal.ts';
+import { lengthOf, Replica, type ReplicaOptions, type ReplicaOwner } from './replica.ts';
 import type { Measures } from './server/http-endpoints.ts';
-import { SnapshotStates } from './snapshot-states.ts';
 import type { Applied, StateMachine } from './state-machine.ts';
 
 /** What a member is told beside what is on its disk. */
-export interface MemberOptions {
+export interface MemberOptions extends ReplicaOptions {
   readonly name: string;
   readonly clientUrls: readonly string[];
   /** The way to another member. */
   readonly openLink: (target: LinkTarget) => Link;
-  readonly environment: Environment;
-  readonly sizes: MemberSizes;
   readonly quotaBytes: number;
   /** See StoreOptions. */
   readonly softQuotaBytes?: number;
-  /** See StoreOptions. */
-  readonly defersRenewals?: boolean;
   /** Largest change. */
   readonly requestBytesMax: number;
-  readonly log: Log;
 }
 
 /**
@@ -64,21 +45,16 @@ export interface MemberOptions {
  */
 const REMOVED_MS = 2000;
 
-/** Why a member ends that outlived a power cut of most others. */
-export const MISLED = 'the other members have lost renewals that this one has applied: it starts again from its log';
-
-/** One member of the store: the Raft core, its log, the state, and the links to the others. */
-export class Member implements Backend, RaftOwner, PeerHandler {
+/** One member of the store: answers clients and the other members, over its replica of the log and the state. */
+export class Member implements Backend, PeerHandler {
   readonly state: StateMachine;
   readonly #identity: Identity;
   /** As the API shows them: made once, for every answer carries them. */
   readonly #ids: { readonly clusterId: bigint; readonly memberId: bigint };
   #leader = 0n;
-  readonly #log: SegmentedLog;
   readonly #options: MemberOptions;
+  readonly #replica: Replica;
   readonly #loop: RaftLoop;
-  readonly #storage: LogStorage;
-  readonly #queue: AppendQueue;
   readonly #applier: Applier;
   readonly #peers: Peers;
   readonly #leases: LeaseKeeper;
@@ -87,58 +63,31 @@ export class Member implements Backend, RaftOwner, PeerHandler {
   readonly #membership: MembershipKeeper;
   readonly #barrier: ReadBarrier;
   readonly #listeners = new Set<() => void>();
-  readonly #states: SnapshotStates;
-  readonly #checkpointer: Checkpointer;
   readonly #questions: LeaderQuestions;
   readonly #record: OwnRecord;
   #softState: SoftState = { lead: 0, role: 'StateFollower' };
   #fail: (error: unknown) => void = () => undefined;
 
   constructor(opened: OpenedMember, options: MemberOptions) {
-    // Not `opened` itself: it would keep the entries that were read.
-    const { identity, meta, log, disk, hardState } = opened;
-    const { environment, sizes } = options;
+    const { identity, disk } = opened;
+    const { environment } = options;
     this.#identity = identity;
     this.#ids = { clusterId: BigInt(identity.clusterId), memberId: BigInt(identity.memberId) };
-    this.#log = log;
     this.#options = options;
     this.state = opened.state;
-    const onFailed = (error: unknown): void => this.#fail(error);
-    this.#checkpointer = new Checkpointer({
-      disk,
-      log,
-      state: this.state,
-      checkpointLogBytes: sizes.checkpointLogBytes,
-      checkpointBytes: opened.checkpointBytes,
-      loggedBytes: Math.max(entriesSize(opened.entries), log.releasableBytes),
-      onFailed,
-      onFull: (error) => options.log.warn('no room on the disk for a checkpoint: the log grows on', { error }),
-    });
     this.#record = new OwnRecord({
       identity,
       name: options.name,
       clientUrls: options.clientUrls,
       disk,
       publish: async (attributes) => this.propose({ attributes }),
-      onFailed,
+      onFailed: (error) => this.#fail(error),
     });
-    this.#states = new SnapshotStates(environment);
-    this.#storage = new LogStorage(() => this.#captureSnapshot(), sizes);
-    this.#storage.restore(hardState, meta, opened.entries);
-    const raftLog = options.log.part('raft');
-    const raft = { id: identity.memberId, storage: this.#storage, applied: meta.index, environment, log: raftLog };
-    this.#loop = new RaftLoop({ ...raft, renewals: this.#makeRenewalsOwner() }, this);
+    this.#replica = new Replica(opened, options, this.#makeReplicaOwner());
+    this.#loop = this.#replica.loop;
+    this.#applier = this.#replica.applier;
     this.#proposer = this.#makeProposer();
     this.#membership = this.#makeMembership();
-    this.#applier = this.#makeApplier(meta);
-    this.#queue = new AppendQueue(
-      { log, disk, environment, hardState },
-      {
-        onDurable: (append) => this.#durable(append),
-        onFlushed: (ms) => this.#loop.timeouts.flushed(ms),
-        takeSnapshotState: (snapshot) => this.#states.accepted(snapshot),
-      },
-    );
     this.#barrier = new ReadBarrier((context) => this.#loop.readIndex(context), environment.randomBytes(8));
     this.#leases = new LeaseKeeper(this.state.leases, (id) =>
       this.#proposer.proposeAsLeader({ leaseRevoke: { id }, caller: MEMBER }),
@@ -158,11 +107,10 @@ export class Member implements Backend, RaftOwner, PeerHandler {
   async run(signal: AbortSignal): Promise<void> {
     this.#linkPeers();
     this.#endIfRemoved();
-    this.#loop.start();
+    this.#replica.start();
     try {
       await new Promise<void>((resolve, reject) => {
         this.#fail = reject;
-        this.#queue.failed.catch(reject);
         signal.addEventListener('abort', () => resolve(), { once: true });
         if (signal.aborted) resolve();
       });
@@ -172,10 +120,8 @@ export class Member implements Backend, RaftOwner, PeerHandler {
       this.#peers.close();
       this.#proposer.fail(new EtcdError('Stopped'));
       this.#barrier.fail(new EtcdError('Stopped'));
-      await this.#checkpointer.idle();
       await this.#record.idle();
-      await this.#queue.idle();
-      await this.#log.close();
+      await this.#replica.close();
     }
   }
 
@@ -210,9 +156,7 @@ export class Member implements Backend, RaftOwner, PeerHandler {
 
   /** What the member measures of itself. */
   get measures(): Measures {
-    const entriesWaiting = this.#loop.commit - this.#applier.committedIndex;
-    const { flushMs } = this.#loop.timeouts;
-    return { flushMs, flushes: this.#queue.flushes, appendedBytes: this.#log.appendedBytes, entriesWaiting };
+    return this.#replica.measures;
   }
 
   async propose(change: Change): Promise<Applied> {
@@ -264,41 +208,19 @@ export class Member implements Backend, RaftOwner, PeerHandler {
   async receiveSnapshot(message: Message, state: readonly Buffer[]): Promise<void> {
     if (message.snapshot === null || message.to !== this.#identity.memberId) return;
     this.#options.log.info('snapshot received', { index: message.snapshot.index, bytes: lengthOf(state) });
-    const { index } = message.snapshot;
-    await this.#states.offer(index, state, () => this.#loop.receive(message));
+    await this.#replica.offerSnapshot(message, message.snapshot, state);
   }
 
   async answerAsLeader(request: LeaderRequest): Promise<Partial<LeaderResponse>> {
     return this.#questions.answer(request);
   }
 
-  append(message: Message): void {
-    if (message.snapshot !== null) this.#states.accept(message.snapshot);
-    this.#queue.push(message);
-  }
-
-  apply(message: Message): void {
-    this.#applier.apply(message.entries);
-    this.#releaseReads();
-    this.#storage.trim(this.#applier.committedIndex);
-    if (!this.#applier.isAhead)
-      this.#checkpointer.maybeWrite(() => {
-        const { index, confState } = this.#applier;
-        return { index, term: this.#storage.termOfApplied(index), confState };
-      });
-    this.#notify();
-  }
-
-  send(messages: readonly Message[]): void {
-    this.#peers.send(messages, ({ snapshot }) => this.#states.outgoing(snapshot));
-  }
-
-  onRead({ context, index }: ReadState): void {
+  #onRead({ context, index }: ReadState): void {
     this.#barrier.confirmed(context, index, this.#nowMs);
     this.#releaseReads();
   }
 
-  onSoftState(state: SoftState): void {
+  #onSoftState(state: SoftState): void {
     const isNewLeader = state.lead !== this.#softState.lead && state.lead !== 0;
     const { term } = this.#loop;
     this.#options.log.info('raft role', { role: state.role, leader: state.lead.toString(16), term });
@@ -313,12 +235,11 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     this.#notify();
   }
 
-  onTick(): void {
+  #onTick(): void {
     const nowMs = this.#nowMs;
     this.#proposer.tick(nowMs);
     this.#barrier.tick(nowMs);
     this.#leases.tick(nowMs);
-    this.#storage.tick(nowMs, this.#applier.committedIndex);
     this.#peers.keepOpen();
     if (this.#softState.lead !== 0) this.#record.publish(this.state.members);
   }
@@ -344,21 +265,6 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     });
   }
 
-  #makeRenewalsOwner(): RenewalsOwner | undefined {
-    if (this.#options.defersRenewals !== true) return undefined;
-    return {
-      appliedIndex: () => this.#applier.index,
-      applyEarly: (entries) => {
-        this.#applier.applyEarly(entries);
-        this.#releaseReads();
-        this.#notify();
-      },
-      onMisled: () => this.#fail(new Error(MISLED)),
-      recoveryCommands: () => recoveryCommands(this.state.store, randomId(this.#options.environment)),
-      proposeNothing: async () => this.#proposer.propose({ caller: MEMBER }),
-    };
-  }
-
   #makeMembership(): MembershipKeeper {
     return new MembershipKeeper({
       environment: this.#options.environment,
@@ -372,14 +278,23 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     });
   }
 
-  #makeApplier(meta: CheckpointMeta): Applier {
-    return new Applier(this.state, meta.index, meta.confState, {
+  #makeReplicaOwner(): ReplicaOwner {
+    return {
+      send: (messages, stateOf) => this.#peers.send(messages, stateOf),
+      proposeNothing: async () => this.#proposer.propose({ caller: MEMBER }),
+      onRead: (read) => this.#onRead(read),
+      onSoftState: (state) => this.#onSoftState(state),
+      onTick: () => this.#onTick(),
       onApplied: (session, id, applied) => this.#proposer.applied(session, id, applied),
-      applyConfChange: (change) => this.#loop.raw.applyConfChange(change),
       onMembers: () => this.#membersChanged(),
       onLeaseGranted: (id) => this.#leases.granted(id, this.#nowMs),
       onAuthChanged: (change) => this.#tokens.changed(change, this.#nowMs),
-    });
+      onProgress: () => {
+        this.#releaseReads();
+        this.#notify();
+      },
+      onFailed: (error) => this.#fail(error),
+    };
   }
 
   #makePeers(): Peers {
@@ -399,35 +314,8 @@ export class Member implements Backend, RaftOwner, PeerHandler {
     });
   }
 
-  #durable(append: Message): void {
-    const { snapshot, entries } = append;
-    if (snapshot !== null) {
-      const chunks = this.#states.accepted(snapshot);
-      this.#states.settle(snapshot);
-      restoreCheckpoint(this.state, chunks);
-      this.#storage.applySnapshot(snapshot);
-      this.#applier.restored(snapshot.index, snapshot.confState);
-      this.#checkpointer.replaced(lengthOf(chunks));
-      this.#membersChanged();
-    }
-    this.#storage.append(entries);
-    this.#loop.respond(append);
-    if (snapshot === null) return;
-    this.#releaseReads();
-    this.#notify();
-  }
-
   #releaseReads(): void {
     this.#barrier.applied(this.#applier.indexIn(this.#loop.term));
-  }
-
-  #captureSnapshot(): Snapshot | undefined {
-    if (this.#applier.isAhead) return undefined; // a member that lags ends that within a moment
-    const { index, confState } = this.#applier;
-    const term = this.#storage.termOfApplied(index);
-    const snapshot: Snapshot = { index, term, confState, data: new Uint8Array(0) };
-    this.#states.capture(snapshot, encodeCheckpoint(this.state));
-    return snapshot;
   }
 
   #linkPeers(): void {
@@ -452,8 +340,4 @@ export class Member implements Backend, RaftOwner, PeerHandler {
   #notify(): void {
     for (const listener of this.#listeners) listener();
   }
-}
-
-function lengthOf(chunks: readonly Buffer[]): number {
-  return chunks.reduce((bytes, { length }) => bytes + length, 0);
 }

@@ -1,6 +1,7 @@
 import { silentLog } from '../../../src/process/log.ts';
 import type { Log } from '../../../src/process/log.ts';
-import { Member, MISLED } from '../../../src/store/member.ts';
+import { Member } from '../../../src/store/member.ts';
+import { MISLED } from '../../../src/store/replica.ts';
 import type { MemberSizes } from '../../../src/store/member-sizes.ts';
 import { joinMember, openMember, readIdentity } from '../../../src/store/open-member.ts';
 import type { Identity } from '../../../src/store/open-member.ts';
