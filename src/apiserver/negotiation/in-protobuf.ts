@@ -31,6 +31,8 @@ let youngBytes = 0;
 export function inProtobuf(object: Fields): Buffer {
   const [apiVersion, kind] = [String(object['apiVersion']), String(object['kind'])];
   const [group, version] = splitApiVersion(apiVersion);
+  if (group === 'meta.k8s.io' && kind === 'PartialObjectMetadata')
+    return encodeEnvelope({ apiVersion, kind, raw: metadataMessage(object) });
   const definition = kind === 'Status' ? `${META}.Status` : definitionOf({ group, version, kind });
   if (!builtInEncoder().hasForm(definition))
     throw new StatusError('NotAcceptable', `object ${apiVersion}, Kind=${kind} has no protobuf form`);
@@ -42,6 +44,11 @@ export function cachedInProtobuf(object: CachedObject, view: KindView): Buffer {
   return encodeEnvelope({ apiVersion: view.apiVersion, kind: view.kind.kind, raw: messageOf(object, view) });
 }
 
+/** The message of a PartialObjectMetadata, which is that of a ConfigMap without data. */
+export function metadataMessage({ metadata }: Fields): Buffer {
+  return builtInEncoder().encode('io.k8s.api.core.v1.ConfigMap', { metadata });
+}
+
 /**
  * A list in pieces. Its length stands in front of it, so the items are gone through twice; those of a list that is longer
  * than the cache are encoded twice, and never all held.
@@ -49,29 +56,29 @@ export function cachedInProtobuf(object: CachedObject, view: KindView): Buffer {
 export function* listInProtobuf(
   { metadata, ...type }: ObjectType & { readonly metadata: Fields },
   items: readonly CachedObject[],
-  view: KindView,
+  encode: (item: CachedObject) => Buffer,
 ): Generator<Piece, void> {
   // All lists have the same first field, their metadata.
   const begin = builtInEncoder().encode(`${META}.Status`, { metadata });
   let length = begin.length;
   let work = 0;
   for (const item of items) {
-    const message = messageOf(item, view);
+    const message = encode(item);
     length += itemHead(message.length).length + message.length;
-    work += message.length;
+    work += item.textLength;
     if (work < CHUNK_BYTES) continue;
     work = 0;
     yield '';
   }
   yield* [envelopeHead(type, length), begin];
   for (const item of items) {
-    const message = messageOf(item, view);
+    const message = encode(item);
     yield* [itemHead(message.length), message];
   }
   yield ENVELOPE_TAIL;
 }
 
-function messageOf(object: CachedObject, view: KindView): Buffer {
+export function messageOf(object: CachedObject, view: KindView): Buffer {
   const recent = young.get(object);
   if (recent?.view === view) return recent.bytes;
   const earlier = old.get(object);

@@ -8,7 +8,7 @@ import type { ObjectList } from '../registry/list-objects.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import { itemPieces, itemText } from '../storage/object-text.ts';
 import { bodyOf, inEncoding } from './in-encoding.ts';
-import { cachedInProtobuf, inProtobuf, listInProtobuf } from './in-protobuf.ts';
+import { cachedInProtobuf, inProtobuf, listInProtobuf, messageOf, metadataMessage } from './in-protobuf.ts';
 import { prettyJson } from './pretty-json.ts';
 import type { ResponseFormat } from './response-format.ts';
 import { yamlList } from './yaml-pieces.ts';
@@ -42,12 +42,13 @@ export class ObjectEncoder {
   /** An object that is not in the cache's form: the result of a write. @throws StatusError NotAcceptable */
   object(object: UnknownObject): AnswerBody {
     const { format } = this.#options;
-    return format.encoding === 'protobuf' ? inProtobuf(object) : inEncoding(this.#json(object), format);
+    const isWhole = format.encoding === 'protobuf' && format.as === 'object';
+    return isWhole ? inProtobuf(object) : inEncoding(this.#json(object), format);
   }
 
   cached(object: CachedObject): AnswerBody {
     const { format, view } = this.#options;
-    return format.encoding === 'protobuf'
+    return format.encoding === 'protobuf' && format.as === 'object'
       ? cachedInProtobuf(object, view)
       : inEncoding(this.#cachedJson(object), format);
   }
@@ -63,8 +64,14 @@ export class ObjectEncoder {
     };
     const weight = items.reduce((sum, { textLength }) => sum + textLength, 0);
     const own = { kind: `${view.kind.kind}List`, apiVersion: view.apiVersion, metadata };
-    if (format.encoding === 'protobuf') return bodyOf(listInProtobuf(own, items, view), weight);
     const partial = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${format.version}`, metadata };
+    if (format.encoding === 'protobuf') {
+      const pieces =
+        format.as === 'object'
+          ? listInProtobuf(own, items, (item) => messageOf(item, view))
+          : listInProtobuf(partial, items, (item) => metadataMessage(view.read(item)));
+      return bodyOf(pieces, weight);
+    }
     const head = format.as === 'object' ? own : format.as === 'Table' ? this.#tableHead(metadata, true) : partial;
     const field = format.as === 'Table' ? 'rows' : 'items';
     if (format.encoding === 'yaml') {
@@ -104,7 +111,11 @@ export class ObjectEncoder {
   /** One event of a watch, framed. Only the first event of a Table names the columns. */
   event(type: string, object: CachedObject, isFirst: boolean): Piece {
     const { format, view } = this.#options;
-    if (format.encoding === 'protobuf') return watchFrame(type, cachedInProtobuf(object, view));
+    if (format.encoding === 'protobuf')
+      return watchFrame(
+        type,
+        format.as === 'object' ? cachedInProtobuf(object, view) : inProtobuf(this.#partial(view.read(object))),
+      );
     if (format.as !== 'Table') return eventLine(type, this.#cachedJson(object));
     return eventLine(type, JSON.stringify(this.#table(view.read(object), isFirst)));
   }
@@ -157,7 +168,7 @@ export class ObjectEncoder {
     );
   }
 
-  #partial({ metadata }: UnknownObject): object {
+  #partial({ metadata }: UnknownObject): Record<string, unknown> {
     return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${this.#options.format.version}`, metadata };
   }
 

@@ -28,7 +28,7 @@ interface Clause {
 /**
  * The first form of the Accept header that can be given (apiserver negotiation.NegotiateMediaTypeOptions).
  * @param hasTransforms whether Table and PartialObjectMetadata make sense for this resource
- * @param hasProtobuf whether its objects have such a form; Table and PartialObjectMetadata never have
+ * @param hasProtobuf whether its objects have such a form; a Table never has
  * @throws StatusError NotAcceptable
  */
 export function negotiate(
@@ -44,7 +44,7 @@ export function negotiate(
   for (const clause of clauses) {
     const encoding = encodingOf(clause.mediaType);
     const as = clause.parameters.get('as');
-    if (encoding === null || (encoding === 'protobuf' && (!hasProtobuf || as !== undefined))) continue;
+    if (encoding === null || (encoding === 'protobuf' && (!hasProtobuf || as === 'Table'))) continue;
     if (as === undefined) return { encoding, as: 'object', version: 'v1', isPretty };
     const version = clause.parameters.get('v');
     const isKnown = TRANSFORMS.has(as) && clause.parameters.get('g') === 'meta.k8s.io';

@@ -12,9 +12,10 @@ void t.test('who takes nothing but protobuf gets it: objects, lists and events',
   t.teardown(() => cluster.close());
   const { ca, url, admin } = cluster;
   /** The answer's type and first bytes. */
-  const get = (path: string): Promise<[type: string, body: Buffer]> =>
+  const get = (path: string, as = ''): Promise<[type: string, body: Buffer]> =>
     new Promise((resolve, reject) => {
-      const options = { ca, cert: admin.certPem, key: admin.keyPem, agent: false as const, headers: { accept } };
+      const headers = { accept: as === '' ? accept : `${accept};as=${as};g=meta.k8s.io;v=v1` };
+      const options = { ca, cert: admin.certPem, key: admin.keyPem, agent: false as const, headers };
       const asked = request(`${url}${path}`, options, (response) => {
         response.once('data', (body: Buffer) => {
           resolve([`${response.statusCode} ${response.headers['content-type']}`, body]);
@@ -53,6 +54,18 @@ void t.test('who takes nothing but protobuf gets it: objects, lists and events',
   const [added, object] = eventOf(events);
   t.equal(added, 'ADDED');
   t.match(read('FlowSchema', object), exempt);
+
+  const partial = { apiVersion: 'meta.k8s.io/v1', kind: 'PartialObjectMetadata', metadata: exempt.metadata };
+  const only = `${path}?fieldSelector=metadata.name=exempt`;
+  const metadata = read('FlowSchema', (await get(`${path}/exempt`, partial.kind))[1]);
+  t.match(metadata, partial, 'metadata alone, as controllers ask for it');
+  t.notMatch(JSON.stringify(metadata), '"priorityLevelConfiguration"');
+  t.match(read('FlowSchemaList', (await get(only, `${partial.kind}List`))[1]), {
+    kind: `${partial.kind}List`,
+    items: [{ metadata: exempt.metadata }],
+  });
+  t.match(read('FlowSchema', eventOf((await get(`${only}&watch=true`, partial.kind))[1])[1]), partial);
+
   const [failed, status] = eventOf((await get('/api/v1/secrets?watch=true&resourceVersion=1'))[1]);
   t.equal(failed, 'ERROR');
   const definition = 'io.k8s.apimachinery.pkg.apis.meta.v1.Status';
