@@ -5,6 +5,7 @@ import { exec, execAny } from '../../src/host/exec.ts';
 import { provision } from '../../src/rack/provision.ts';
 import { BUSYBOX_IMAGE, IMAGE_NAMES } from '../../src/rack/rack-images.ts';
 import { readState } from '../../src/rack/rack-state.ts';
+import { ONLY_LONG } from '../runner/long.ts';
 import { openRack, stopwatch, until } from './harness.ts';
 
 const TIMEOUT_MS = 240_000;
@@ -136,7 +137,7 @@ void t.test('a pulled cable cuts a board off and leaves it running', async (t) =
   t.ok(await rack.isPlugged(worker));
 });
 
-void t.test('a second run of the playbook changes nothing', async (t) => {
+void t.test('a second run of the playbook changes nothing', ONLY_LONG, async (t) => {
   const state = await readState(rack.paths);
   const base = join(rack.paths.bases, state?.base ?? '');
   // A unit that waits for another at boot counts as stopped, and would be started.

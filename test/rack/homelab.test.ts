@@ -6,23 +6,13 @@ import { APPS } from '../homelab/apps.ts';
 import { Home } from '../homelab/home.ts';
 import { installImages } from '../homelab/install-images.ts';
 import { tryApps } from '../homelab/try-app.ts';
+import { IS_LONG } from '../runner/long.ts';
 import { openRack } from './harness.ts';
 
-/** A dozen of `npm run homelab`'s apps: such as need no program to be built, and each part of the cluster at least once. */
-const WANTED = new Set([
-  'argo-cd',
-  'flux',
-  'headlamp',
-  'home-assistant',
-  'longhorn',
-  'minio',
-  'node-feature-discovery',
-  'pi-hole',
-  'postgres',
-  'redis',
-  'traefik',
-  'vaultwarden',
-]);
+/** Apps of `npm run homelab` that need no program to be built. The long list uses each part of the cluster at least once. */
+const FEW = ['home-assistant', 'pi-hole', 'postgres', 'redis', 'traefik'];
+const MORE = ['argo-cd', 'flux', 'headlamp', 'longhorn', 'minio', 'node-feature-discovery', 'vaultwarden'];
+const WANTED = new Set(IS_LONG ? [...FEW, ...MORE] : FEW);
 
 t.setTimeout(800_000);
 

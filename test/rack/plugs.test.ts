@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { storeMembers } from '../../src/rack/rack-status.ts';
+import { IS_LONG } from '../runner/long.ts';
 import { openRack, type Rack, stopwatch, until } from './harness.ts';
 import { aliveSince } from './heartbeats.ts';
 import { type Answer, askService, RequestStream } from './request-stream.ts';
@@ -209,10 +210,10 @@ void t.test('3. all boards at once, and back: the same objects, the same Service
   say(t, 'all Nodes and pods Ready after all plugs', recovered);
 });
 
-void t.test('4. each control board in turn, three rounds, under load', LONG, async (t) => {
+void t.test('4. each control board in turn, under load', LONG, async (t) => {
   const gaps: number[] = [];
   const stream = new WriteStream(credentials, controlAddresses, `turn-${RUN}`);
-  const turns = Array.from({ length: 3 }, () => control).flat();
+  const turns = Array.from({ length: IS_LONG ? 3 : 1 }, () => control).flat();
   for (const { name } of turns) {
     await allVote();
     const pulledMs = performance.now();

@@ -4,15 +4,13 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import t, { type Test } from 'tap';
+import { IS_LONG, ONLY_LONG } from '../runner/long.ts';
 
 const run = promisify(execFile);
 const CHECKOUT = join(import.meta.dirname, '../..');
 const MADE = new Set(['.git', '.rack', '.tap', 'dist', 'node_modules', 'src/api/schema/definitions.json']);
 const LONG = { timeout: 420_000 };
 t.setTimeout(2 * LONG.timeout);
-/** Installing every package of a fresh clone, three times over, takes two minutes of processor. */
-const IS_LONG = process.env['BRAMBLE_TEST_LONG'] === '1';
-const skip = IS_LONG ? false : 'a long proof: npm test -- --long';
 
 /** What somebody's shell has: the system's Node and npm, not those of this checkout, and no settings of the npm that runs the tests. */
 function plainEnv(): NodeJS.ProcessEnv {
@@ -38,7 +36,7 @@ async function lendPackages(clone: string): Promise<void> {
   await symlink(join(CHECKOUT, 'node_modules'), join(clone, 'node_modules'));
 }
 
-void t.test('npm installs a program from a Git repository', { ...LONG, skip }, async (t) => {
+void t.test('npm installs a program from a Git repository', { ...LONG, ...ONLY_LONG }, async (t) => {
   const { folder, clone, prefix, options } = await freshClone(t);
   const own = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
   for (const words of [
