@@ -22,6 +22,8 @@ export interface Board {
   readonly cgroupVersion: CgroupVersion;
   /** The kernel can limit swap per cgroup. */
   readonly hasSwapLimit: boolean;
+  /** Processes and threads that the kernel allows. */
+  readonly pidsMax: number;
 }
 
 /** What is left at this moment. */
@@ -66,6 +68,7 @@ export async function readBoard({ root, storage }: BoardPaths): Promise<Board> {
     architecture: ARCHITECTURES[arch()] ?? arch(),
     cgroupVersion: version,
     hasSwapLimit: version === 2 && memory.swapBytes > 0,
+    pidsMax: await readPidsMax(root),
   };
 }
 
@@ -85,11 +88,15 @@ export async function readPressure({ root, storage }: BoardPaths): Promise<Board
     storageAvailableBytes: disk.bavail * disk.bsize,
     inodes: disk.files,
     inodesFree: disk.ffree,
-    // systemd raises pid_max to four millions; what ends on a small board is threads-max (upstream pidlimit_linux.go).
-    pidsMax: Math.min(...(await Promise.all(['pid_max', 'threads-max'].map(async (name) => readLimit(root, name))))),
+    pidsMax: await readPidsMax(root),
     // "0.00 0.01 0.05 1/123 4567": 123 is the number of threads.
     pids: Number(/\/(\d+)/.exec(load)?.[1] ?? 0),
   };
+}
+
+/** systemd raises pid_max to four million; a small board runs into threads-max first (upstream pidlimit_linux.go). */
+async function readPidsMax(root: string): Promise<number> {
+  return Math.min(await readLimit(root, 'pid_max'), await readLimit(root, 'threads-max'));
 }
 
 /** A limit of the kernel; Infinity where it cannot be read. */

@@ -363,6 +363,7 @@ function makeCgroups({ log, slices }: KubeletParts, options: CompleteKubeletOpti
     mount: CGROUP_MOUNT,
     allocatableBytes: memoryBytes,
     allocatableCpuMilli: cpuMilli,
+    pidsMax: board.pidsMax,
     log,
   });
 }

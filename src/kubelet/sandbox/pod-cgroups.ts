@@ -24,9 +24,18 @@ interface PodCgroupsOptions {
   /** What all pods together may use, in bytes. */
   readonly allocatableBytes: number;
   readonly allocatableCpuMilli: number;
+  /** Processes and threads that the board's kernel allows. */
+  readonly pidsMax?: number;
   readonly log: Log;
 }
 
+interface Limits extends PodLimits {
+  /** Absent: no limit. */
+  readonly pids?: number | undefined;
+}
+
+/** Shares of the board's processes. A pod that forks without end leaves some to other pods, and all pods some to the services. */
+const PIDS = { allPods: 3 / 4, onePod: 1 / 2 } as const;
 /** Controllers of cgroup v1 in which each pod gets a group of its own. */
 const V1_CONTROLLERS = ['cpu', 'cpuacct', 'cpuset', 'memory', 'pids', 'freezer', 'blkio', 'devices'];
 const V2_CONTROLLERS = '+cpu +cpuset +memory +pids +io +hugetlb';
@@ -55,7 +64,7 @@ export class PodCgroups {
   async ensureRoot(): Promise<void> {
     const { allocatableBytes, allocatableCpuMilli } = this.#options;
     const all = { cpuShares: cpuShares(allocatableCpuMilli), cpuQuotaUs: 0, memoryBytes: allocatableBytes };
-    await this.#ensure(qosCgroupPath('Guaranteed'), all);
+    await this.#ensure(qosCgroupPath('Guaranteed'), { ...all, pids: this.#pids(PIDS.allPods) });
     // Best-effort pods get what others leave; balance() sets the share of burstable pods once they are known.
     await this.#ensure(qosCgroupPath('BestEffort'), { cpuShares: cpuShares(0), cpuQuotaUs: 0, memoryBytes: 0 });
     await this.#ensure(qosCgroupPath('Burstable'), all);
@@ -79,7 +88,7 @@ export class PodCgroups {
 
   /** Makes the pod's cgroup with its limits. */
   async ensure(pod: Pod): Promise<void> {
-    await this.#ensure(podCgroupPath(pod), podLimits(pod));
+    await this.#ensure(podCgroupPath(pod), { ...podLimits(pod), pids: this.#pids(PIDS.onePod) });
   }
 
   /** What all pods together may use of the memory and what is left of it; undefined where they have no limit. */
@@ -108,6 +117,11 @@ export class PodCgroups {
         }
   }
 
+  #pids(share: number): number | undefined {
+    const { pidsMax = Infinity } = this.#options;
+    return Number.isFinite(pidsMax) ? Math.floor(pidsMax * share) : undefined;
+  }
+
   async #remove(path: readonly string[]): Promise<void> {
     const { driver, slices, log } = this.#options;
     if (driver === 'systemd') {
@@ -118,7 +132,7 @@ export class PodCgroups {
     for (const folder of this.#allFolders(path)) await removeTree(folder);
   }
 
-  async #ensure(path: readonly string[], limits: PodLimits): Promise<void> {
+  async #ensure(path: readonly string[], limits: Limits): Promise<void> {
     const { driver, version, slices } = this.#options;
     try {
       if (driver === 'cgroupfs') await (version === 1 ? this.#ensureV1(path, limits) : this.#ensureV2(path, limits));
@@ -132,18 +146,19 @@ export class PodCgroups {
     }
   }
 
-  async #ensureSlice(unit: string, { cpuShares: shares, cpuQuotaUs, memoryBytes }: PodLimits): Promise<void> {
+  async #ensureSlice(unit: string, { cpuShares: shares, cpuQuotaUs, memoryBytes, pids }: Limits): Promise<void> {
     const properties = [
       `CPUWeight=${cpuWeight(shares)}`,
       `CPUQuota=${cpuQuotaUs > 0 ? `${Math.ceil((cpuQuotaUs * 100) / PERIOD_US)}%` : ''}`,
       `MemoryMax=${memoryBytes > 0 ? memoryBytes : 'infinity'}`,
+      ...(pids === undefined ? [] : [`TasksMax=${pids}`]),
     ];
     if (this.#sliceProperties.get(unit) === properties.join()) return;
     await this.#options.slices?.ensure(unit, properties);
     this.#sliceProperties.set(unit, properties.join());
   }
 
-  async #ensureV1(path: readonly string[], limits: PodLimits): Promise<void> {
+  async #ensureV1(path: readonly string[], limits: Limits): Promise<void> {
     for (const folder of this.#v1Folders(path)) {
       await mkdir(folder, { recursive: true });
       const controller = folder.slice(this.#options.mount.length + 1).split('/')[0];
@@ -156,11 +171,12 @@ export class PodCgroups {
       }
       if (controller === 'memory' && limits.memoryBytes > 0)
         await write(folder, 'memory.limit_in_bytes', limits.memoryBytes);
+      if (controller === 'pids' && limits.pids !== undefined) await write(folder, 'pids.max', limits.pids);
       if (controller === 'cpuset') await inheritCpuset(this.#options.mount, folder);
     }
   }
 
-  async #ensureV2(path: readonly string[], limits: PodLimits): Promise<void> {
+  async #ensureV2(path: readonly string[], limits: Limits): Promise<void> {
     const { mount, root } = this.#options;
     let folder = join(mount, root);
     await mkdir(folder, { recursive: true });
@@ -172,6 +188,7 @@ export class PodCgroups {
     await write(folder, 'cpu.weight', cpuWeight(limits.cpuShares));
     await write(folder, 'cpu.max', limits.cpuQuotaUs > 0 ? `${limits.cpuQuotaUs} ${PERIOD_US}` : `max ${PERIOD_US}`);
     if (limits.memoryBytes > 0) await write(folder, 'memory.max', limits.memoryBytes);
+    if (limits.pids !== undefined) await write(folder, 'pids.max', limits.pids);
   }
 
   #v1Folders(path: readonly string[]): readonly string[] {

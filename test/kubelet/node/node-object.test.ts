@@ -28,6 +28,7 @@ const facts: NodeFacts = {
     architecture: 'arm64',
     cgroupVersion: 2,
     hasSwapLimit: true,
+    pidsMax: 7000,
   },
   pressures: [],
   thresholds: DEFAULT_THRESHOLDS,

@@ -72,6 +72,19 @@ for (const version of [1, 2] as const)
     t.same(left.toSorted(), ['besteffort', 'burstable', 'burstable/podhere', 'podhere']);
   });
 
+for (const version of [1, 2] as const)
+  void t.test(`pods cannot use up the board's processes, v${version}`, async (t) => {
+    const mount = await mkdtemp(join(tmpdir(), 'bramble-cgroup-'));
+    t.teardown(() => rm(mount, { recursive: true, force: true }));
+    const folder = join(mount, version === 1 ? 'pids' : '', 'kubepods');
+    await mkdir(folder, { recursive: true });
+    const cgroups = new PodCgroups({ ...OPTIONS, version, root: '/', mount, pidsMax: 7001 });
+    await cgroups.ensureRoot();
+    await cgroups.ensure(pod('a', {}));
+    t.equal(await readFile(join(folder, 'pids.max'), 'utf8'), '5250');
+    t.equal(await readFile(join(folder, 'besteffort/poda/pids.max'), 'utf8'), '3500');
+  });
+
 void t.test('under the systemd driver a pod has a slice with its limits, which goes with it', async (t) => {
   const mount = t.testdir({ 'kubepods.slice': { 'kubepods-podold_1.slice': {}, 'kubepods-burstable.slice': {} } });
   const calls: string[] = [];
