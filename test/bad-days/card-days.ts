@@ -3,6 +3,7 @@ import { exec } from '../../src/host/exec.ts';
 import { boardPaths } from '../../src/rack/rack-paths.ts';
 import { always, type Day, during, each, EVERYBODY, type Stage } from './day.ts';
 import { GUESTS, withPods } from './guests.ts';
+import { NAMESPACE } from './household.ts';
 
 /** As in src/mirror/volume-mount.ts, which says why not `-o loop`. */
 const MOUNT =
@@ -53,6 +54,33 @@ export const CARD_DAYS: readonly Day[] = [
       }),
   },
   {
+    name: 'stalled-card',
+    story: "a control board's card takes no write for 25 s",
+    fits: ({ control, first }) => control.length > 1 && !control.includes(first),
+    bounds: each(3),
+    kept: [],
+    untouched: EVERYBODY,
+    prepare: async (stage) => onSmallCard(stage, stage.control[0] ?? ''),
+    play: async (stage) => {
+      const { rack, control, until } = stage;
+      const stall = `findmnt -no SOURCE -T "$0" | grep -q ^/dev/loop; fsfreeze -f "$0"; sleep 25; fsfreeze -u "$0"`;
+      const write = async (): Promise<boolean> =>
+        (await rack.kubectl([
+          'annotate',
+          'namespace',
+          NAMESPACE,
+          '--overwrite',
+          `at=${Date.now()}`,
+          '--request-timeout=5s',
+        ])) !== '';
+      const writeLater = async (): Promise<void> => {
+        await stage.last(3);
+        await until('the API takes a write meanwhile', write, 15);
+      };
+      await Promise.all([rack.exec(control[0] ?? '', ['sh', '-ec', stall, '/var/lib/bramble']), writeLater()]);
+    },
+  },
+  {
     name: 'full-control',
     story: "a control board's card is full to the last byte for a minute, while objects are written",
     fits: ({ control, first }) => control.length > 1 && !control.includes(first),
@@ -70,7 +98,7 @@ export const CARD_DAYS: readonly Day[] = [
           const object = {
             apiVersion: 'v1',
             kind: 'ConfigMap',
-            metadata: { namespace: 'bad-days', name: 'big' },
+            metadata: { namespace: NAMESPACE, name: 'big' },
             data,
           };
           const put = async () => rack.kubectl(['apply', '--server-side', '-f', '-'], JSON.stringify(object));

@@ -1,3 +1,4 @@
+import { findBoard } from '../../src/rack/layout.ts';
 import {
   always,
   type Day,
@@ -45,6 +46,22 @@ export const NETWORK_DAYS: readonly Day[] = [
     kept: [],
     untouched: ['db', 'cache', 'job'],
     play: async (stage) => during(stage, [stage.first], dropping(''), async () => stage.last(30, 15)),
+  },
+  {
+    name: 'split',
+    story: 'the link between two switches fails for 30 s: a worker and a control board are on the far one',
+    fits: ({ control, first, second }) => control.length > 1 && !control.includes(first) && first !== second,
+    // Visitors reach both halves, and each half answers for every address.
+    bounds: {},
+    kept: [],
+    untouched: ['db', 'cache', 'job'],
+    play: async (stage) => {
+      const far = [stage.first, stage.control[0] ?? ''];
+      const near = stage.all.filter((board) => !far.includes(board));
+      const from = (boards: readonly string[]): readonly [string, string] =>
+        dropping(`ether saddr { ${boards.map((board) => findBoard(stage.rack.layout, board).mac).join()} }`);
+      await during(stage, far, from(near), async () => during(stage, near, from(far), async () => stage.last(30, 15)));
+    },
   },
   {
     name: 'lossy',

@@ -62,6 +62,19 @@ export const POWER_DAYS: readonly Day[] = [
     },
   },
   {
+    name: 'no-control',
+    story: 'all control boards are off for 100 s',
+    fits: ({ control, first }) => !control.includes(first),
+    // Control boards serve the Ingress, and workers that are no majority stop the cache.
+    bounds: { site: 3, db: 3 },
+    kept: [],
+    untouched: ['site', 'db', 'job'],
+    play: async ({ rack, control, last }) => {
+      await rack.pull(...control);
+      await last(100, 20);
+    },
+  },
+  {
     name: 'dark-control',
     story: 'power returns, but most control boards stay dark',
     fits: outlivesMajority,

@@ -42,6 +42,29 @@ export const PROGRAM_DAYS: readonly Day[] = [
     },
   },
   {
+    name: 'crashes',
+    story: 'all parts of all boards are killed at one moment',
+    fits: always,
+    bounds: each(10),
+    kept: [],
+    untouched: EVERYBODY,
+    play: async (stage) => {
+      const kill =
+        "systemctl kill --kill-whom=main -s KILL containerd 'bramble-agent*' 'bramble-server*' 'bramble-store*'";
+      await during(stage, stage.all, [kill, ''], async () => stage.last(15));
+    },
+  },
+  {
+    name: 'hung-agent',
+    story: "a worker's agent hangs for 25 s",
+    fits: always,
+    // The agent answers its pods' lookups.
+    bounds: { site: 3, ingress: 3, db: 3, cache: 3 },
+    kept: [],
+    untouched: EVERYBODY,
+    play: async (stage) => hang(stage, stage.first, 'bramble-agent'),
+  },
+  {
     name: 'hung-runtime',
     story: "a worker's containerd hangs for 25 s",
     fits: always,
