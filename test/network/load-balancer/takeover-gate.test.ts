@@ -1,4 +1,5 @@
 import t from 'tap';
+import type { EndpointSlice, Service } from '../../../src/api/objects.ts';
 import { endpointsOn } from '../../../src/network/load-balancer/holder-plan.ts';
 import { TakeoverGate } from '../../../src/network/load-balancer/takeover-gate.ts';
 
@@ -27,7 +28,9 @@ void t.test('a board takes an address once its own endpoint listens, or after a 
 });
 
 void t.test('only the ready TCP endpoints of Local Services on this board are asked', async (t) => {
-  const slice = {
+  const slice: EndpointSlice = {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
     metadata: { labels: { 'kubernetes.io/service-name': 'web' } },
     addressType: 'IPv4',
     ports: [{ port: 80 }, { port: 53, protocol: 'UDP' }],
@@ -38,7 +41,7 @@ void t.test('only the ready TCP endpoints of Local Services on this board are as
     ],
   };
   const on = (externalTrafficPolicy: string) => {
-    const services = [{ metadata: { name: 'web' }, spec: { externalTrafficPolicy } }];
+    const services = [{ metadata: { name: 'web' }, spec: { externalTrafficPolicy } }] as Service[];
     return endpointsOn('a', { address: ADDRESS, boards: ['a', 'b'], services }, () => [slice]);
   };
   t.same(on('Local'), [WEB]);
