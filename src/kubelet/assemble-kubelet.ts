@@ -40,6 +40,7 @@ import { SolePods } from './node/sole-pods.ts';
 import { ObjectCache } from './object-cache.ts';
 import { labelRefusal, refusal, resizeRefusal } from './pod-admission.ts';
 import { PodCgroups } from './sandbox/pod-cgroups.ts';
+import { makeSandboxSlots } from './sandbox/start-sandbox.ts';
 import { podEventSink } from './pod-event-sink.ts';
 import { allContainers, podUid } from './pod-identity.ts';
 import { ProbeResultStore } from './probes/probe-result-store.ts';
@@ -311,6 +312,7 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
       clusterDomain: options.clusterDomain,
       host: await readHostDns(options.resolvConf),
     }),
+    sandboxSlots: makeSandboxSlots(board.cpuMilli),
     runtimeHandler: async (pod, signal) => {
       const name = pod.spec?.runtimeClassName;
       return name === undefined

@@ -3,6 +3,7 @@ import type { Node, Pod, Service } from '../api/objects.ts';
 import type { Clock } from '../process/clock.ts';
 import type { Images, Runtime } from '../host/cri/cri.ts';
 import type { Log } from '../process/log.ts';
+import type { Slots } from '../process/slots.ts';
 import type { ContainerMetrics } from './container-metrics.ts';
 import type { LimitFacts } from './container/container-resources.ts';
 import type { BoardResources } from './container/downward-value.ts';
@@ -42,6 +43,7 @@ export interface KubeletDeps {
   readonly probeCounts: ProbeCounts;
   readonly containerMetrics: ContainerMetrics;
   readonly devices: Pick<DevicePlugins, 'give'>;
+  readonly sandboxSlots: Slots;
   readonly cgroups: PodCgroups;
   readonly userNamespaces: UserNamespaces;
   readonly httpHook: HttpHook;

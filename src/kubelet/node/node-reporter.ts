@@ -27,6 +27,8 @@ interface NodeReporterOptions {
 
 const RETRY_MS = 1000;
 const CALL_MS = 5000;
+/** Every other retry gets this long: on a starved board no short one would get through. */
+const SLOW_CALL_MS = 30_000;
 
 /** Registers the Node and keeps its status true: written when it changed, and now and then when not. */
 export class NodeReporter {
@@ -56,14 +58,18 @@ export class NodeReporter {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log, checkMs } = this.#options;
     this.#options.emit({ type: 'Normal', reason: 'Starting', message: 'Starting kubelet.' });
+    let failures = 0;
     while (!signal.aborted) {
       let delayMs = checkMs;
       this.#isDirty = false;
       try {
-        await this.#report(AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]));
+        const callMs = failures % 2 === 1 ? SLOW_CALL_MS : CALL_MS;
+        await this.#report(AbortSignal.any([signal, AbortSignal.timeout(callMs)]));
+        failures = 0;
       } catch (error) {
         if (signal.aborted) return;
         delayMs = RETRY_MS;
+        failures += 1;
         log.warn('the node cannot be reported', { error });
       }
       if (this.#isDirty && delayMs === checkMs) continue;

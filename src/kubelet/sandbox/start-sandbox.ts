@@ -3,6 +3,7 @@ import { errorText } from '../../api/error-text.ts';
 import type { Pod } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
 import type { SandboxConfig } from '../../host/cri/cri-config.ts';
+import { Slots } from '../../process/slots.ts';
 import { podLogDir } from '../kubelet-paths.ts';
 import type { KubeletDeps } from '../kubelet-deps.ts';
 import { podDns } from './pod-dns.ts';
@@ -10,10 +11,26 @@ import { podHostname, sandboxHostname } from './pod-hostname.ts';
 import { podUid } from '../pod-identity.ts';
 import { sandboxConfig } from './sandbox-config.ts';
 
+const SLOT_MS_MAX = 20_000;
+
 type SandboxDeps = Pick<
   KubeletDeps,
-  'runtime' | 'runtimeHandler' | 'log' | 'events' | 'paths' | 'cgroups' | 'userNamespaces' | 'clusterDomain' | 'dns'
+  | 'runtime'
+  | 'sandboxSlots'
+  | 'runtimeHandler'
+  | 'log'
+  | 'events'
+  | 'paths'
+  | 'cgroups'
+  | 'userNamespaces'
+  | 'clusterDomain'
+  | 'dns'
 >;
+
+/** Sandboxes that start at once. Fifty at once are no sooner done, and starve a small board's agent until its Lease runs out. */
+export function makeSandboxSlots(cpuMilli: number): Slots {
+  return new Slots(Math.max(4, Math.ceil(cpuMilli / 500)), SLOT_MS_MAX);
+}
 
 /** The CRI configuration of the pod's sandbox as it is now. */
 export async function makeSandboxConfig(deps: SandboxDeps, pod: Pod, attempt: number): Promise<SandboxConfig> {
@@ -46,10 +63,12 @@ export async function startSandbox(
     // This cannot be ignored: whoever asks for it relies on root in the pod being nobody on the board.
     if (pod.spec?.hostUsers === false && !(await deps.runtime.hasUserNamespaces(handler, signal)))
       throw new Error(`runtime handler "${handler}" does not support user namespaces`);
-    return await deps.runtime.runSandbox(config, handler, signal).catch(async (error: unknown) => {
+    const run = async (): Promise<string> =>
+      deps.sandboxSlots.run(async () => deps.runtime.runSandbox(config, handler, signal), signal);
+    return await run().catch(async (error: unknown) => {
       if (!isReason(error, 'AlreadyExists')) throw error;
       await removeReserved(deps, pod, error, signal);
-      return deps.runtime.runSandbox(config, handler, signal);
+      return run();
     });
   } catch (error) {
     signal.throwIfAborted();
