@@ -25,6 +25,10 @@ export function registerBoardCommands(program: Command): void {
     .action(async () => initBoard(boardFiles()));
   for (const { name, description, run } of PARTS) program.command(name).description(description).action(run);
   program
+    .command('hand-over-dns', { hidden: true })
+    .description("have another board answer this one's lookups until its agent has started again")
+    .action(async () => (await import('../board/hand-over-dns.ts')).handOverBoardDns());
+  program
     .command('kubeconfig')
     .description("print an administrator's kubeconfig (on a control board)")
     .option('--server <url>', "address of the API in it (default: the floating address, without one this board's)")

@@ -5,7 +5,7 @@ import { runPodNetwork, type PodNetworkOptions } from './pod-network.ts';
 
 /** What the agent gives the network: both parts' options, but for what one learns from the other. */
 export type NetworkOptions = Omit<PodNetworkOptions, 'onGateway'> &
-  Omit<DnsOptions, 'listenAddress'> & {
+  Omit<DnsOptions, 'listenAddress' | 'hasStandIn'> & {
     /** The settings of these names; `bramble` unless set. */
     readonly podNetwork?: 'bramble' | 'external';
     readonly dnsServer?: 'bramble' | 'external';
@@ -26,7 +26,7 @@ export async function runNetwork(options: NetworkOptions, signal: AbortSignal): 
     leave.abort();
     leave = new AbortController();
     const own = AbortSignal.any([both, leave.signal]);
-    dns = dns.then(() => runDns({ ...options, listenAddress }, own));
+    dns = dns.then(() => runDns({ ...options, listenAddress, hasStandIn: true }, own));
     dns.catch((error: unknown) => failed.reject(error));
   };
   try {

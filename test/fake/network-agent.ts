@@ -1,7 +1,7 @@
 /**
  * A program for network tests: pod network, proxy and DNS as an agent runs them, on node `n1` at 192.168.7.1, over an
  * API in memory that holds Service `web` (10.96.0.20:80 to 10.244.1.2:8080) and `kube-dns`. Writes the CNI configuration
- * to the path it is given, prints `ready`, and runs until it is killed.
+ * to the path it is given, prints `ready`, and runs until it is killed or stopped. The DNS server of node `n2` is at 192.168.7.9.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Service } from '../../src/api/objects.ts';
@@ -9,12 +9,15 @@ import { createInformer } from '../../src/client/informer.ts';
 import { endpointSlices, nodes, services } from '../../src/client/resources.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { createNft } from '../../src/host/nft.ts';
+import { dnsSlice } from '../../src/network/dns/dns-slice.ts';
 import { runNetwork } from '../../src/network/run-network.ts';
 import { runProxy } from '../../src/proxy/run-proxy.ts';
 import { createFakeApiClient } from './api-client.ts';
 
 const [, , cniConfigPath = ''] = process.argv;
-const { signal } = new AbortController();
+const stop = new AbortController();
+const { signal } = stop;
+process.once('SIGTERM', () => stop.abort());
 const client = createFakeApiClient();
 
 function service(namespace: string, name: string, spec: NonNullable<Service['spec']>): Service {
@@ -53,6 +56,7 @@ client.seed(endpointSlices, {
   ports: [{ name: 'http', port: 8080, protocol: 'TCP' }],
   endpoints: [{ addresses: ['10.244.1.2'], nodeName: 'n1', conditions: { ready: true } }],
 });
+client.seed(endpointSlices, dnsSlice({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n2' } }, '192.168.7.9'));
 const informers = {
   services: createInformer(client, services),
   endpointSlices: createInformer(client, endpointSlices),

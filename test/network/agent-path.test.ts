@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
+import { eventually } from '../fake/home-network.ts';
 import { canMakeNamespaces, NetworkNamespace } from '../fake/network-namespace.ts';
 
 /*
@@ -16,8 +17,9 @@ import { canMakeNamespaces, NetworkNamespace } from '../fake/network-namespace.t
 const AGENT = fileURLToPath(new URL('../fake/network-agent.ts', import.meta.url));
 const CNI = '/usr/lib/cni';
 const skip = canMakeNamespaces() && existsSync(`${CNI}/bridge`) ? false : 'needs root, ip, nft and CNI plugins';
+t.setTimeout(180_000);
 
-void t.test('a pod finds a Service by its name', { skip, timeout: 60_000 }, async (t) => {
+void t.test('a pod finds a Service by its name', { skip, timeout: 180_000 }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'bramble-agent-'));
   const [node, lan, web, client] = ['node', 'lan', 'web', 'client'].map(
     (name) => new NetworkNamespace(`bpa${process.pid}-${name}`),
@@ -33,10 +35,11 @@ void t.test('a pod finds a Service by its name', { skip, timeout: 60_000 }, asyn
   // A board may have a DNS server of its own, for the house: Pi-hole, dnsmasq.
   const other = start(node, echo, 'serve', 'other', '53');
   await once(other.stdout ?? other, 'data');
-  const agent = start(node, AGENT, config);
+  let agent = start(node, AGENT, config);
+  const standIn = start(lan, echo, 'serve', 'n2', '10053');
   const server = start(web, echo, 'serve', 'web', '8080');
   t.teardown(() => {
-    for (const child of [agent, server, other]) child.kill('SIGKILL');
+    for (const child of [agent, server, other, standIn]) child.kill('SIGKILL');
     for (const one of [node, lan, web, client]) one.delete();
     rmSync(folder, { recursive: true });
   });
@@ -73,6 +76,21 @@ void t.test('a pod finds a Service by its name', { skip, timeout: 60_000 }, asyn
     connect(80, address).on('data', (chunk) => console.log(String(chunk)));`;
   t.equal(await inPod(whole), 'web 10.244.1.3', 'and the Service by that name, which sees the pod itself');
   t.match(node.run('nft list map ip bramble service-ips'), '10.96.0.10 . udp . 53');
+
+  lan.run('ip route add 10.244.1.0/24 via 192.168.7.1');
+  agent.kill('SIGTERM');
+  await once(agent, 'exit');
+  const raw = `import { createSocket } from 'node:dgram';
+    createSocket('udp4').on('message', (text) => (console.log(String(text)), process.exit())).send('?', 53, '10.96.0.10');`;
+  t.match(await inPod(raw), /^n2 /, "another board's server answers while the agent is stopped");
+  agent = start(node, AGENT, config);
+  await eventually('the agent takes its lookups back', () => !node.run('nft list tables').includes('bramble-dns'));
+  await eventually('and answers', async () =>
+    inPod(asking).then(
+      () => true,
+      () => false,
+    ),
+  );
 
   agent.kill('SIGKILL');
   await once(agent, 'exit');

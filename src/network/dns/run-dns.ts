@@ -6,6 +6,7 @@ import { configMaps } from '../../client/resources.ts';
 import { systemClock, type Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { pause, pauseInStep } from '../../process/pause.ts';
+import { runFirstToEnd } from '../../process/run-first-to-end.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { untilAborted } from '../../process/until-aborted.ts';
 import { runHealth } from '../health.ts';
@@ -18,6 +19,7 @@ import { DNS_PORT, DNS_SERVICE, dnsSlice } from './dns-slice.ts';
 import { HomeNames } from './home-names.ts';
 import { createResolvConf } from './resolv-conf.ts';
 import { serviceRecord } from './service-record.ts';
+import { handOverDns, takeDnsBack } from './stand-in.ts';
 import { Upstream, type Resolver } from './upstream.ts';
 
 export interface DnsOptions {
@@ -37,6 +39,8 @@ export interface DnsOptions {
   readonly ipv6Prefix?: string | undefined;
   /** Resolvers for all other names; those of /etc/resolv.conf unless set. */
   readonly resolvers?: () => Promise<readonly Resolver[]>;
+  /** Whether another board answers this one's pods while it is stopped. It takes root. */
+  readonly hasStandIn?: boolean;
   readonly log: Log;
   readonly clock?: Clock;
   /** /health and /ready; on loopback unless set, null for none. */
@@ -57,6 +61,10 @@ const RETRY_MS = 1000;
 const STARTUP_MS = 4000;
 /** How often the slice is looked at; a look costs no request. */
 const PUBLISH_MS = 5000;
+/** A stop waits no longer for the hand-over. */
+const HAND_OVER_MS = 5000;
+/** After the hand-over, questions that came before it are still answered. */
+const LAST_ANSWERS_MS = 200;
 
 /**
  * The cluster's DNS server of this node, and the EndpointSlice that leads to it. Settles when aborted; the slice stays,
@@ -96,7 +104,7 @@ export async function runDns(options: DnsOptions, signal: AbortSignal): Promise<
     stop();
     stopForgetting();
   };
-  const serve = async (signal: AbortSignal): Promise<void> => {
+  const listen = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       await runDnsServer({ host: listenAddress, port, answerer, log }, signal).catch((error: unknown) =>
         log.warn('cannot serve DNS, trying again', { error, listenAddress }),
@@ -104,6 +112,9 @@ export async function runDns(options: DnsOptions, signal: AbortSignal): Promise<
       await pause(clock, RETRY_MS, signal);
     }
   };
+  const standIn = { run: async (stop: AbortSignal) => keepStandIn({ ...options, clock }, filled.promise, stop) };
+  const serve =
+    options.hasStandIn === true ? async (stop: AbortSignal) => runFirstToEnd(standIn, [{ run: listen }], stop) : listen;
   const parts = [
     settings,
     { run: fill },
@@ -115,6 +126,30 @@ export async function runDns(options: DnsOptions, signal: AbortSignal): Promise<
   await runTogether(parts, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
+}
+
+/** Takes the lookups back from another board once the zone is filled, and hands them over again when aborted. */
+async function keepStandIn(
+  options: DnsOptions & { clock: Clock },
+  filled: Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { services, endpointSlices, nodeName, listenAddress, clock, log } = options;
+  await filled;
+  await takeDnsBack(listenAddress, clock, signal).catch((error: unknown) => {
+    if (!signal.aborted) log.warn('cannot take DNS back from another board', { error });
+  });
+  await untilAborted(signal);
+  const serviceAddress = services.lister.get(DNS_SERVICE.namespace, DNS_SERVICE.name)?.spec?.clusterIP;
+  if (serviceAddress === undefined) return;
+  const slices = endpointSlices.lister.list(DNS_SERVICE.namespace);
+  const limit = AbortSignal.timeout(HAND_OVER_MS);
+  try {
+    const standIn = await handOverDns({ nodeName, serviceAddress, slices }, limit);
+    if (standIn !== undefined) await pause(clock, LAST_ANSWERS_MS, limit);
+  } catch (error) {
+    log.warn('cannot hand DNS over to another board', { error });
+  }
 }
 
 /** Forwarders to the resolvers of single domains, each with its own cache: they may answer differently for one name. */
