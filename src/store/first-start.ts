@@ -22,6 +22,7 @@ export interface FirstStartOptions {
 
 const RETRY_MS = 1000;
 const ASK_TIMEOUT_MS = 3000;
+const FORMAT_TRIES = 3;
 
 /** Who this member is: as its disk says, or by founding or joining. Waits as long as no member can be asked. */
 export async function firstStart(
@@ -41,6 +42,22 @@ export async function firstStart(
   await joinMember(disk, identity);
   log.info('joining the cluster', { clusterId: identity.clusterId, memberId: identity.memberId });
   return identity;
+}
+
+/** Whether every other member that has run says that it reads format 2. If not, an upgrade is under way, and may be taken back. */
+export async function allReadFormat2(
+  { contacts = [] }: Identity,
+  tls: (() => ClientTls) | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const reads = async ({ peerUrls: [url = ''] }: MemberInfo): Promise<boolean> => {
+    for (let tries = 0; tries < FORMAT_TRIES; tries += 1) {
+      const info = await askMember(url, tls, signal).catch(() => undefined);
+      if (info !== undefined) return (info.readsFormat ?? 1) >= 2;
+    }
+    return false;
+  };
+  return (await Promise.all(contacts.filter(hasRun).map(reads))).every(Boolean);
 }
 
 async function found(disk: Disk, options: FirstStartOptions): Promise<Identity> {

@@ -47,7 +47,13 @@ export class MembershipKeeper {
   /** As the other members ask for them. */
   get info(): ClusterInfo {
     const { clusterId, members, confState } = this.#options;
-    return { clusterId, members: [...members.values()], learners: confState().learners, knowsUsers: true };
+    return {
+      clusterId,
+      members: [...members.values()],
+      learners: confState().learners,
+      knowsUsers: true,
+      readsFormat: 2,
+    };
   }
 
   /** Carries out a change, as the leader; gives the id of the member concerned. @throws EtcdError */

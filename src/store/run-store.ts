@@ -9,7 +9,7 @@ import { serveSharedCalls } from '../wire/grpc/shared-calls.ts';
 import type { GrpcServerOptions } from '../wire/grpc/grpc-server.ts';
 import type { Log } from '../process/log.ts';
 import { createHttpServer } from '../wire/http.ts';
-import { firstStart } from './first-start.ts';
+import { allReadFormat2, firstStart } from './first-start.ts';
 import type { FirstStartOptions } from './first-start.ts';
 import { Member } from './member.ts';
 import type { MemberOptions } from './member.ts';
@@ -50,7 +50,7 @@ export interface StoreOptions extends FirstStartOptions {
   readonly softQuotaBytes?: number;
   /** Acknowledges renewals of Kubernetes' Leases before they are flushed; see the README. All members must have it for good. */
   readonly defersRenewals?: boolean;
-  /** A member without a log yet writes format 2, which releases before 0.3.0 cannot read. Others keep their format. */
+  /** A member without a log yet writes format 2, unless another member runs a release before 0.3.0. Others keep their format. */
   readonly compresses?: boolean;
   /** 5000 when absent: what Kubernetes asks of etcd's --watch-progress-notify-interval. */
   readonly watchProgressNotifyMs?: number;
@@ -163,7 +163,9 @@ async function startMember(
       const identity = isToRejoin
         ? await rejoin(disk, repair, signal)
         : (known ?? (await firstStart(disk, options, repair.peerTls, log, signal)));
-      if (known !== undefined || options.compresses !== true) return await readMember(disk, identity, memberOptions);
+      const isNew = known === undefined && options.compresses === true;
+      if (!isNew || !(await allReadFormat2(identity, repair.peerTls, signal)))
+        return await readMember(disk, identity, memberOptions);
       const compressing = { ...identity, format: 2 } as const;
       await writeIdentity(disk, compressing);
       return await readMember(disk, compressing, memberOptions);

@@ -60,6 +60,8 @@ export interface ClusterInfo {
   readonly learners: readonly number[];
   /** False of release 0.1.0, which passes over changes of users and roles in the log. */
   readonly knowsUsers: boolean;
+  /** Absent before 0.3.0, whose log has format 1 only. */
+  readonly readsFormat?: number;
 }
 
 /** What only the leader can answer: exactly one member is set. */
@@ -121,6 +123,7 @@ const clusterInfo = message<ClusterInfo>('ClusterInfo', {
   members: repeated(2, memberInfo),
   learners: repeated(3, 'uint64'),
   knowsUsers: field(4, 'bool'),
+  readsFormat: optional(5, 'uint32'),
 });
 const leaderRequest = message<LeaderRequest>('LeaderRequest', {
   renewLease: optional(1, 'bigint64'),
