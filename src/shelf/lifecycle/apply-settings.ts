@@ -82,7 +82,12 @@ export async function applySettings(client: ApiClient, plan: SettingsPlan, optio
   if (plan.refusals.length > 0) throw new Error(`nothing was changed: ${plan.refusals.join('; ')}`);
   const onConfirmed = async ({ link, state, change }: Step): Promise<void> =>
     updateNode(client, link.name, [state.config, change.config ?? state.config]);
-  await rollOut(plan.steps, { ...options, keepsPrevious: false, onConfirmed });
+  await rollOut(plan.steps, {
+    ...options,
+    keepsPrevious: false,
+    needed: plan.steps.map(({ link }) => link),
+    onConfirmed,
+  });
   if (Object.keys(plan.patch).length > 0) {
     await createClusterSettings(client, {}, NEVER);
     await client.patch(configMaps, NETWORK_SETTINGS, { type: 'merge', body: { data: plan.patch } });

@@ -35,6 +35,7 @@ interface Call {
 
 const ANSWER_MS = 60_000;
 const STATE_MS = 20_000;
+const KEEP_ALIVE_MS = 10_000;
 const ANSWER_BYTES_MAX = 16 * 2 ** 20;
 
 /** A link to each Node of the cluster. Links go to the boards directly, so they outlast a restart of the API servers. */
@@ -105,6 +106,8 @@ async function request(board: BoardAddress, identity: ClientIdentity, call: Call
   const signal = AbortSignal.timeout(timeoutMs);
   const options = { ...tls, host, port, method, path, headers: headersOf(release), agent: false, signal };
   const outgoing = httpsRequest(options, resolve).on('error', reject);
+  // A board that loses its power closes no connection.
+  outgoing.setSocketKeepAlive(true, KEEP_ALIVE_MS);
   if (release === undefined) outgoing.end(json === undefined ? undefined : JSON.stringify(json));
   else createReadStream(release.path).on('error', reject).pipe(outgoing);
   const { statusCode, text } = await promise

@@ -27,6 +27,8 @@ export interface RolloutOptions {
 interface Rollout extends RolloutOptions {
   /** Whether `bramble upgrade --back` may return to the release before. */
   readonly keepsPrevious: boolean;
+  /** Of these boards, all other control boards must be healthy before one restarts. */
+  readonly needed: readonly BoardLink[];
   /** Called for each confirmed change, also on the way back. */
   readonly onConfirmed?: (step: Step) => Promise<void>;
 }
@@ -68,6 +70,8 @@ export function obstacles(boards: readonly KnownBoard[], steps: readonly Step[])
 export async function rollOut(steps: readonly Step[], options: Rollout): Promise<void> {
   const done: Step[] = [];
   for (const step of steps.toSorted((a, b) => rank(a.state) - rank(b.state))) {
+    const why = await whyNoRestart(step, options);
+    if (why !== '') throw new Error([`${step.link.name} does not restart while ${why}`, ...keptBy(done)].join('\n'));
     try {
       await options.progress.stage(step.link.name, async (note) => tryChange(step, options, note));
       // A trial that an interrupted run began has no state from before to return to.
@@ -81,6 +85,27 @@ export async function rollOut(steps: readonly Step[], options: Rollout): Promise
       throw new Error([errorText(error), ...others].join('\n'), { cause: error });
     }
   }
+}
+
+/**
+ * Waits for the other control boards, since one may have lost its power after its turn: with a second one down, the store would stop.
+ * @returns what is still wrong with them; empty when the board may restart
+ */
+async function whyNoRestart({ link, state }: Step, { needed, clock, trialSeconds, progress }: Rollout): Promise<string> {
+  if (state.role === 'worker' || state.trial !== undefined) return '';
+  const others = needed.filter((one) => one.isControl && one !== link);
+  const look = async (): Promise<string> =>
+    (await knowBoards(others, '').then((known) => obstacles(known, []).join('; '), errorText)).trim();
+  let why = await look();
+  if (why === '') return why;
+  return progress.stage('waiting for control boards', async (note) => {
+    const endMs = clock.monotonicMs() + trialSeconds * 1000;
+    for (; why !== '' && clock.monotonicMs() < endMs; why = await look()) {
+      note(why);
+      await clock.sleepMs(LOOK_MS, NEVER);
+    }
+    return why;
+  });
 }
 
 /** A running trial comes first: its time is running out, and no second board may restart meanwhile. */

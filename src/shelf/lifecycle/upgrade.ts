@@ -50,7 +50,7 @@ export async function upgrade(
     const saver = steps.find(({ state }) => state.role === 'control' && state.trial === undefined)?.link;
     if (saver !== undefined)
       await progress.stage('the store is saved', async (note) => note(`${saver.name}:${await saver.snapshot()}`));
-    await rollOut(steps, { ...options, keepsPrevious: true });
+    await rollOut(steps, { ...options, keepsPrevious: true, needed: links });
   }
   return steps.map(({ link }) => link.name);
 }
@@ -62,13 +62,16 @@ export async function upgradeBack(links: readonly BoardLink[], options: UpgradeO
     const { previous } = board.state;
     return previous === undefined ? [] : [{ ...board, previous, change: { folder: previous.folder } }];
   });
-  if (steps.length === 0) throw new Error('no board has a release to go back to: name its file instead');
+  if (steps.length === 0)
+    throw new Error(
+      'no board has a release to go back to: name its file instead. 0.1.0 and 0.2.0 take their own playbook (docs/upgrade.md)',
+    );
   const onTrial = boards.filter(({ state }) => state.trial !== undefined);
   refuse([
     ...obstacles(onTrial, steps),
     ...steps.flatMap(({ state, previous }) => whyIncompatible(state.release, previous) ?? []),
   ]);
-  if (!options.isDryRun) await rollOut(steps, { ...options, keepsPrevious: false });
+  if (!options.isDryRun) await rollOut(steps, { ...options, keepsPrevious: false, needed: [] });
   return steps.map(({ link }) => link.name);
 }
 

@@ -48,6 +48,18 @@ void t.test('while a control board stays away, no second one restarts', async (t
   t.equal(shelf.downMax, 1);
 });
 
+void t.test('a control board that goes off after its turn holds up the next', async (t) => {
+  const shelf = new ModelShelf(NAMES);
+  const c2 = shelf.board('c2');
+  const confirm = c2.confirm.bind(c2);
+  c2.confirm = async (...words) => confirm(...words).then(async () => c2.power('poweroff'));
+  await t.rejects(
+    upgrade(shelf.boards, [RELEASE], shelf.options),
+    /^c3 does not restart while c2 does not answer\n.*: c2$/,
+  );
+  t.equal(shelf.downMax, 1);
+});
+
 void t.test('an upgrade that is interrupted at any time is finished by the next', async (t) => {
   for (let endsAtMs = 2_000; endsAtMs < 350_000; endsAtMs += 22_000)
     for (const pauseMs of [15_000, 400_000]) {
