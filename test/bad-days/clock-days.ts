@@ -13,10 +13,15 @@ Environment=LD_PRELOAD=/usr/local/lib/faketime.so FAKETIME_TIMESTAMP_FILE=/etc/f
 Environment=FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_DISABLE_SHM=1 NO_FAKE_STAT=1`;
 const RESTART = "systemctl daemon-reload; systemctl try-restart 'bramble-store*' 'bramble-server*' 'bramble-agent*'";
 
-const setClock = (seconds: number): string =>
+/** The shell command that shifts a board's clock. */
+export const setClock = (seconds: number): string =>
   `echo ${seconds < 0 ? '' : '+'}${seconds} >/etc/faketime.new; mv /etc/faketime.new /etc/faketime`;
 
-async function withFakeClocks({ rack }: Stage, boards: readonly string[]): Promise<() => Promise<void>> {
+/** Makes the boards' clocks settable. @returns how to undo it */
+export async function withFakeClocks(
+  { rack }: Pick<Stage, 'rack'>,
+  boards: readonly string[],
+): Promise<() => Promise<void>> {
   const machine = process.arch === 'arm64' ? 'aarch64' : 'x86_64';
   const tree = await unpackedPackages(['libfaketime']);
   const library = await readFile(join(tree, `usr/lib/${machine}-linux-gnu/faketime/libfaketimeMT.so.1`), 'base64');

@@ -48,7 +48,8 @@ export function template(
   };
 }
 
-function objects({ first, second }: Places): object[] {
+/** The household's objects. */
+export function objects({ first, second }: Places): object[] {
   const named = (apiVersion: string, kind: string, name: string, rest: object): object => ({
     apiVersion,
     kind,

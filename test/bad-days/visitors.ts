@@ -6,7 +6,7 @@ import { HOST } from './household.ts';
 export const APPS = ['site', 'ingress', 'inner', 'db', 'cache'] as const;
 export type App = (typeof APPS)[number];
 
-const EVERY_MS = 333;
+export const EVERY_MS = 333;
 const TIMEOUT_MS = 2_500;
 /** Failures with less than this between them are one outage: with one of two replicas dead, every other request succeeds. */
 const GAP_MS = 1_500;

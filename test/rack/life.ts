@@ -1,21 +1,26 @@
 /**
- * A cluster's life, each event by the command that an owner types, with a claim's bytes compared. Minutes each. `grow` leaves a rack
- * with other roles: `npm run down` afterwards.
+ * A cluster's life, each event by the command that an owner types, with a claim's bytes compared. Minutes each. Without a name, it plays
+ * the first two lines; `upgrade-plugs` needs `npm run release -- x64`. A scene of the last line spends the rack: `npm run down` afterwards.
  *
- *   node test/rack/life.ts [remove] [replace] [recover] [total-loss] [move-house] [system] [rotate] [grow]
+ *   node test/rack/life.ts [remove] [replace] [recover] [total-loss] [move-house] [system] [weekly] [rotate]
+ *                          [upgrade-plugs] [removal-plugs] [restore-plugs]
+ *                          [grow | five | box]
  */
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { LOSSES } from './life/losses.ts';
 import { moveHouse } from './life/move-house.ts';
 import { folder, rack, say, type Scenes, startApp } from './life/stage.ts';
-import { UPKEEP } from './life/upkeep.ts';
+import { PLUGS } from './life/plugs.ts';
+import { box } from './life/box.ts';
+import { GROWTH, UPKEEP } from './life/upkeep.ts';
 
-const SCENES: Scenes = { ...LOSSES, 'move-house': moveHouse, ...UPKEEP };
+const USUAL: Scenes = { ...LOSSES, 'move-house': moveHouse, ...UPKEEP, ...PLUGS };
+const SCENES: Scenes = { ...USUAL, ...GROWTH, box };
 
 try {
   await startApp();
-  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(SCENES)) {
+  for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(USUAL)) {
     const scene = SCENES[name];
     assert.ok(scene, `the scenes are ${Object.keys(SCENES).join(', ')}`);
     await scene();

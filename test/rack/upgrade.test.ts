@@ -1,38 +1,43 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import t from 'tap';
 import { exec, execAny } from '../../src/host/exec.ts';
-import { openRack, stopwatch, until } from './harness.ts';
-import { askService, RequestStream } from './request-stream.ts';
+import { NAMESPACE, tearDown } from '../bad-days/household.ts';
+import { openStage } from '../bad-days/play.ts';
+import { APPS } from '../bad-days/visitors.ts';
+import { openRack, until } from './harness.ts';
 
 /**
- * `bramble upgrade` and `bramble apply` as an owner types them, with real releases. It takes a quarter of an hour, and so is no
+ * `bramble upgrade` and `bramble apply` as an owner types them, with real releases, under the household of the bad days. It takes a quarter of an hour, and so is no
  * part of `npm test`.
  *
  *   npm run release -- x64 && node test/rack/upgrade.test.ts [RELEASE]
  */
 const CHECKOUT = join(import.meta.dirname, '../..');
 const RELEASE = resolve(process.argv[2] ?? join(CHECKOUT, `dist/bramble-${process.arch}.tar.gz`));
-const HELLO = readFileSync(join(CHECKOUT, 'examples/hello.yaml'), 'utf8');
-const LONG = { timeout: 3_000_000 };
+/** A number: tap sets `timeout` to 0 in the options of a test that has ended. */
+const timeout = 3_000_000;
 const { signal } = new AbortController();
-t.setTimeout(LONG.timeout);
+t.setTimeout(timeout);
 const rack = await openRack('cluster', signal);
 const { boards, apiAddress, serviceAddresses } = rack.layout;
 const names = boards.map(({ name }) => name);
 const folder = mkdtempSync(join(tmpdir(), 'bramble-upgrade-'));
+const { visitors, answering } = await openStage(rack, true, signal);
+await answering();
 
 t.teardown(async () => {
+  visitors.stop();
   rmSync(folder, { recursive: true });
   await rack.restore();
-  await rack.tryKubectl(['delete', '--ignore-not-found', '--wait=false', '-f', '-'], HELLO);
+  await tearDown(rack);
 });
 
 async function bramble(...words: string[]): Promise<{ code: number; text: string }> {
   const argv = [process.execPath, join(CHECKOUT, 'src/main.ts'), ...words, '--kubeconfig', rack.paths.kubeconfig];
-  const { code, stdout, stderr } = await execAny(argv, { timeoutMs: LONG.timeout });
-  t.comment(`bramble ${words.join(' ')}\n${stdout}${stderr}`);
+  const { code, stdout, stderr } = await execAny(argv, { timeoutMs: timeout });
+  console.error(`bramble ${words.join(' ')}\n${stdout}${stderr}`);
   return { code, text: stdout + stderr };
 }
 
@@ -40,14 +45,14 @@ async function bramble(...words: string[]): Promise<{ code: number; text: string
 async function broken(line: string): Promise<string> {
   const script = `cd "$1" && gzip -dc "$2" >broken.tar && tar -xf broken.tar ./dist/src/main.js &&
     printf '%s\\n' "$3" >>dist/src/main.js && tar -rf broken.tar ./dist/src/main.js && gzip -1f broken.tar`;
-  await exec(['sh', '-c', script, 'sh', folder, RELEASE, line], { timeoutMs: LONG.timeout });
+  await exec(['sh', '-c', script, 'sh', folder, RELEASE, line], { timeoutMs: timeout });
   return join(folder, 'broken.tar.gz');
 }
 
 const links = async (): Promise<string[]> =>
   Promise.all(names.map(async (name) => (await rack.exec(name, ['readlink', '/opt/bramble'])).trim()));
 const containers = async (): Promise<string> =>
-  rack.kubectl(['get', 'pods', '-o', 'jsonpath={.items[*].status.containerStatuses[*].containerID}']);
+  rack.kubectl(['get', 'pods', '-n', NAMESPACE, '-o', 'jsonpath={.items[*].status.containerStatuses[*].containerID}']);
 
 /** bramble.yaml of the rack, with more settings at its top and for its last board. */
 function shelfFile(top: object, last: object): string {
@@ -58,26 +63,24 @@ function shelfFile(top: object, last: object): string {
   return join(folder, 'bramble.yaml');
 }
 
-void t.test('a good release comes and goes, and no pod restarts', LONG, async (t) => {
-  await rack.kubectl(['apply', '-f', '-'], HELLO);
-  await rack.kubectl(['rollout', 'status', 'deployment/hello']);
-  const address = boards[0]?.address ?? '';
-  await until('the Service answers', async () => (await askService(address, 1000)).page, { timeoutMs: 60_000, signal });
+/** The seconds for which each app of the household did not answer, of those that were away at all. */
+function away(): Record<string, number> {
+  const found = Object.fromEntries(
+    APPS.map((app) => [app, visitors.away(app)] as const).filter(([, seconds]) => seconds > 0),
+  );
+  visitors.reset();
+  return found;
+}
+
+void t.test('a good release comes and goes, no pod restarts and no request fails', { timeout }, async (t) => {
   const [before, running] = [await links(), await containers()];
-  const stream = new RequestStream(address, stopwatch());
-  t.teardown(async () => stream.stop());
+  visitors.reset();
   t.equal((await bramble('upgrade', RELEASE, '--hold', '2')).code, 0);
   for (const link of await links()) t.match(link, /^\/opt\/bramble-[\da-f]{12}$/);
+  t.same(away(), {});
   t.match((await bramble('upgrade', RELEASE)).text, /already/);
   t.equal((await bramble('upgrade', '--back', '--hold', '2')).code, 0);
-  t.same(await links(), before);
-  t.equal(await containers(), running);
-  // A machine that is this busy answers late now and then.
-  t.same(
-    stream.failures.filter(({ why }) => why !== 'TimeoutError'),
-    [],
-  );
-  t.comment(`${stream.failures.length} requests failed`);
+  t.same([await links(), await containers(), away()], [before, running, {}]);
 });
 
 for (const [title, line, why] of [
@@ -85,41 +88,51 @@ for (const [title, line, why] of [
   ['hangs', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);', /not confirmed healthy/],
   ['fails after 30 s', 'setTimeout(() => process.exit(1), 30_000).unref();', /a part ended|not confirmed healthy/],
 ] as const)
-  void t.test(`a release that ${title} is undone by its first board`, LONG, async (t) => {
-    const before = await links();
+  void t.test(`a release that ${title} is undone by its first board`, { timeout }, async (t) => {
+    const [before, running, release] = [await links(), await containers(), await broken(line)];
+    visitors.reset();
     const times = title.startsWith('fails') ? ['--hold', '40', '--timeout', '120'] : ['--hold', '2', '--timeout', '25'];
     const workers = boards.filter(({ role }) => role === 'worker').map(({ name }) => name);
-    const { code, text } = await bramble('upgrade', await broken(line), ...times, '--without', workers.join());
+    const { code, text } = await bramble(
+      'upgrade',
+      release,
+      ...times,
+      ...(workers.length > 0 ? ['--without', workers.join()] : []),
+    );
     t.equal(code, 1);
     t.match(text, why);
-    t.same(await links(), before);
+    t.same([await links(), await containers(), away()], [before, running, {}]);
   });
 
-void t.test('settings change on trial, and one that cuts a board off is undone at its next start', LONG, async (t) => {
-  const last = names.at(-1) ?? '';
-  const node = async (): Promise<string> =>
-    rack.kubectl(['get', 'node', last, '-o', 'jsonpath={.metadata.labels.room} {.spec.taints[*].key}']);
-  const records = async (): Promise<string> =>
-    rack.kubectl(['-n', 'kube-system', 'get', 'configmap', 'bramble-network', '-o', 'jsonpath={.data.dnsRecords}']);
-  const own = { labels: { room: 'attic' }, taints: [{ key: 'loud', effect: 'PreferNoSchedule' }] };
-  const changed = shelfFile({ dnsRecords: { 'nas.home': '10.77.0.99' } }, own);
-  t.match((await bramble('apply', changed)).text, /dnsRecords: \(not set\) -> nas.home 10.77.0.99[^]*say --yes/);
-  t.equal((await bramble('apply', changed, '--yes', '--hold', '2')).code, 0);
-  t.same([await node(), await records()], ['attic loud', 'nas.home 10.77.0.99\n']);
-  t.equal((await bramble('apply', shelfFile({}, {}), '--yes', '--hold', '2')).code, 0);
-  t.same([await node(), await records()], [' ', '']);
+void t.test(
+  'settings change on trial, and one that cuts a board off is undone at its next start',
+  { timeout },
+  async (t) => {
+    const last = names.at(-1) ?? '';
+    const node = async (): Promise<string> =>
+      rack.kubectl(['get', 'node', last, '-o', 'jsonpath={.metadata.labels.room} {.spec.taints[*].key}']);
+    const records = async (): Promise<string> =>
+      rack.kubectl(['-n', 'kube-system', 'get', 'configmap', 'bramble-network', '-o', 'jsonpath={.data.dnsRecords}']);
+    const own = { labels: { room: 'attic' }, taints: [{ key: 'loud', effect: 'PreferNoSchedule' }] };
+    const changed = shelfFile({ dnsRecords: { 'nas.home': '10.77.0.99' } }, own);
+    t.match((await bramble('apply', changed)).text, /dnsRecords: \(not set\) -> nas.home 10.77.0.99[^]*say --yes/);
+    t.equal((await bramble('apply', changed, '--yes', '--hold', '2')).code, 0);
+    t.same([await node(), await records()], ['attic loud', 'nas.home 10.77.0.99\n']);
+    t.equal((await bramble('apply', shelfFile({}, {}), '--yes', '--hold', '2')).code, 0);
+    t.same([await node(), await records()], [' ', '']);
 
-  const cut = bramble('apply', shelfFile({}, { interface: 'eth9' }), '--yes');
-  const hasSwitched = async (): Promise<boolean> =>
-    (await rack.tryExec(last, ['test', '-e', '/var/lib/bramble/upgrade/trial/switched'])).code === 0;
-  await until('the board is on trial', hasSwitched, { timeoutMs: 120_000, everyMs: 1000, signal });
-  await rack.pull(last);
-  await rack.plug(last);
-  t.match((await cut).text, /went back to what it ran before: the board lost power/);
-  t.match((await bramble('apply', shelfFile({}, {}))).text, /Nothing differs/);
-});
+    const cut = bramble('apply', shelfFile({}, { interface: 'eth9' }), '--yes');
+    const hasSwitched = async (): Promise<boolean> =>
+      (await rack.tryExec(last, ['test', '-e', '/var/lib/bramble/upgrade/trial/switched'])).code === 0;
+    await until('the board is on trial', hasSwitched, { timeoutMs: 120_000, everyMs: 1000, signal });
+    await rack.pull(last);
+    await rack.plug(last);
+    t.match((await cut).text, /went back to what it ran before: the board lost power/);
+    t.match((await bramble('apply', shelfFile({}, {}))).text, /Nothing differs/);
+  },
+);
 
-void t.test('a board shows its journal and its checks, and restarts', LONG, async (t) => {
+void t.test('a board shows its journal and its checks, and restarts', { timeout }, async (t) => {
   const last = names.at(-1) ?? '';
   t.match((await bramble('logs', last, 'agent', '--lines', '8')).text, /info +\S+: /);
   t.match((await bramble('doctor', last)).text, /ok +the cluster knows this board/);

@@ -91,7 +91,10 @@ export async function rollOut(steps: readonly Step[], options: Rollout): Promise
  * Waits for the other control boards, since one may have lost its power after its turn: with a second one down, the store would stop.
  * @returns what is still wrong with them; empty when the board may restart
  */
-async function whyNoRestart({ link, state }: Step, { needed, clock, trialSeconds, progress }: Rollout): Promise<string> {
+async function whyNoRestart(
+  { link, state }: Step,
+  { needed, clock, trialSeconds, progress }: Rollout,
+): Promise<string> {
   if (state.role === 'worker' || state.trial !== undefined) return '';
   const others = needed.filter((one) => one.isControl && one !== link);
   const look = async (): Promise<string> =>

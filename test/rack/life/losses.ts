@@ -1,8 +1,13 @@
 /** Boards leave, are replaced and are lost. A "new card" is a board whose data is erased. The bucket is the tests' stand-in for S3. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execAny } from '../../../src/host/exec.ts';
+import { plugBoard } from '../../../src/rack/board.ts';
+import { findBoard } from '../../../src/rack/layout.ts';
+import { boardPaths } from '../../../src/rack/rack-paths.ts';
+import { readState } from '../../../src/rack/rack-state.ts';
 import { keysOfCard, openClusterKeys } from '../../../src/shelf/card/cluster-keys.ts';
 import { restoreKeys } from '../../../src/shelf/lifecycle/restore-keys.ts';
 import { startS3Bucket } from '../../fake/s3-server.ts';
@@ -19,6 +24,7 @@ import {
   readyNodes,
   say,
   type Scenes,
+  signal,
   stop,
   tryBramble,
   untilMembers,
@@ -70,20 +76,23 @@ export const LOSSES: Scenes = {
     await newCards(['c2', 'c3']);
     await untilMembers();
   },
-  async 'total-loss'() {
-    const bucket = await startS3Bucket('KEY', rack.layout.hostAddress);
-    try {
-      await sendCopiesTo({ repository: bucket.url, AWS_ACCESS_KEY_ID: 'KEY', AWS_SECRET_ACCESS_KEY: 'of the key' });
-      await loseAll();
-      await sendCopiesTo({ repository: 'boards' });
-    } finally {
-      bucket.close();
-    }
-  },
+  'total-loss': async () => withBucket(async () => loseAll(false)),
+  'restore-plugs': async () => withBucket(async () => loseAll(true)),
 };
 
-async function loseAll(): Promise<void> {
-  const sum = await writeData();
+async function withBucket(scene: () => Promise<void>): Promise<void> {
+  const bucket = await startS3Bucket('KEY', rack.layout.hostAddress);
+  try {
+    await sendCopiesTo({ repository: bucket.url, AWS_ACCESS_KEY_ID: 'KEY', AWS_SECRET_ACCESS_KEY: 'of the key' });
+    await scene();
+    await sendCopiesTo({ repository: 'boards' });
+  } finally {
+    bucket.close();
+  }
+}
+
+async function loseAll(pullsPlugs: boolean): Promise<void> {
+  const [sum, home] = [await writeData(), await homeOfData()];
   await rack.kubectl(['create', 'secret', 'generic', 'kept', '--from-literal=a=1', ...IN_LIFE]);
   await bramble('claim', 'copy', 'data', '--wait', ...IN_LIFE);
   const [file, passwordFile] = [join(folder, 'cluster.recovery'), join(folder, 'password')];
@@ -101,14 +110,23 @@ async function loseAll(): Promise<void> {
     role: 'control',
     isFounder: true,
   });
-  await newCards(ALL, async () => {
-    for (const [path, text] of Object.entries(card).filter(([name]) => name.startsWith('founder/')))
-      await rack.exec(
-        'c1',
-        ['sh', '-c', 'umask 077; mkdir -p "${0%/*}"; cat >"$0"', path.replace('founder', '/var/lib/bramble')],
-        text,
-      );
-  });
+  await newCards(
+    ALL,
+    async () => {
+      for (const [path, text] of Object.entries(card).filter(([name]) => name.startsWith('founder/')))
+        await rack.exec(
+          'c1',
+          ['sh', '-c', 'umask 077; mkdir -p "${0%/*}"; cat >"$0"', path.replace('founder', '/var/lib/bramble')],
+          text,
+        );
+    },
+    pullsPlugs ? cutRestore : undefined,
+  );
+  if (pullsPlugs) {
+    await until('the claim is being filled', async () => isFilling(home), { ...WAIT, everyMs: 50 });
+    await rack.pull(home);
+    await rack.plug(home);
+  }
   assert.equal(await readData(), sum);
   const after = new Set(await objects());
   assert.deepEqual(
@@ -117,6 +135,24 @@ async function loseAll(): Promise<void> {
   );
   say(`${before.length - 1} objects and the claim's bytes are the same`);
   await untilMembers();
+}
+
+/** Switches the founder on, and pulls its plug as soon as each step of the restore has left its file. */
+async function cutRestore(): Promise<void> {
+  const state = await readState(rack.paths);
+  assert(state !== undefined);
+  for (const file of ['store-to-restore.db', 'store.restored', 'store/member']) {
+    await plugBoard(rack.paths, state.base, findBoard(rack.layout, 'c1'), state.options.memoryMib, signal);
+    const path = join(boardPaths(rack.paths, 'c1').persistent, 'bramble', file);
+    await until(`c1 has ${file}`, async () => existsSync(path), { ...WAIT, everyMs: 5 });
+    await rack.pull('c1');
+    say(`c1 lost its power when it had ${file}`);
+  }
+}
+
+async function isFilling(board: string): Promise<boolean> {
+  const wait = 'until grep -qs "restic.*restor[e]" /proc/[0-9]*/cmdline; do sleep 0.05; done';
+  return (await rack.tryExec(board, ['timeout', '20', 'sh', '-c', wait])).code === 0;
 }
 
 async function sendCopiesTo(stringData: object): Promise<void> {

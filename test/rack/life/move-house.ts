@@ -13,11 +13,23 @@ import { readState, writeState } from '../../../src/rack/rack-state.ts';
 import { startBoards } from '../../../src/rack/start-boards.ts';
 import { leavesOf, remake } from '../board-pki.ts';
 import { until } from '../harness.ts';
-import { ALL, BRAMBLE, folder, IN_LIFE, rack, readData, say, signal, untilMembers, WAIT, writeData } from './stage.ts';
+import {
+  ALL,
+  BRAMBLE,
+  folder,
+  IN_LIFE,
+  rack,
+  readData,
+  say,
+  signal,
+  untilMembers,
+  WAIT,
+  WORKERS,
+  writeData,
+} from './stage.ts';
 
 const DAY_MS = 86_400_000;
 const KEYS = join(folder, 'bramble-keys');
-const WORKERS = ['w1', 'w2'];
 const SERVICE = {
   apiVersion: 'v1',
   kind: 'Service',
@@ -69,7 +81,7 @@ async function wakeIn(network: string, address: string): Promise<void> {
   };
   await until('the kubeconfig follows', hasFollowed, WAIT);
   const addresses = ['get', 'nodes', '-o', 'jsonpath={.items[*].status.addresses[?(@.type=="InternalIP")].address}'];
-  const wanted = [11, 12, 13, 21, 22].map((host) => `${network}.${host}`).join(' ');
+  const wanted = rack.layout.boards.map((board) => board.address.replace(/^\d+\.\d+\.\d+/, network)).join(' ');
   await until('all Nodes have new addresses', async () => (await rack.kubectl(addresses)) === wanted, WAIT);
   await untilMembers();
   const moved = address.replace(/^\d+\.\d+\.\d+/, network);

@@ -3,17 +3,22 @@ import assert from 'node:assert/strict';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { CONTROL_ROLE } from '../../../src/bootstrap/control-label.ts';
+import { loadKubeconfig } from '../../../src/client/kubeconfig.ts';
 import { execAny, type ExecResult } from '../../../src/host/exec.ts';
+import { MAINTENANCE_PORT } from '../../../src/shelf/lifecycle/board-link.ts';
+import { linkTo } from '../../../src/shelf/lifecycle/open-boards.ts';
 import { openRack, until } from '../harness.ts';
 
 export type Scenes = Readonly<Record<string, () => Promise<void>>>;
 
 export const { signal } = new AbortController();
 export const WAIT = { timeoutMs: 240_000, everyMs: 1_000, signal };
-export const ALL = ['c1', 'c2', 'c3', 'w1', 'w2'];
 export const IN_LIFE = ['--namespace', 'life'];
 export const BRAMBLE = [process.execPath, join(import.meta.dirname, '../../../src/main.ts')];
 export const rack = await openRack('boards', signal);
+export const ALL = rack.layout.boards.map(({ name }) => name);
+export const WORKERS = ALL.filter((name) => name.startsWith('w'));
 export const folder = await mkdtemp(join(tmpdir(), 'bramble-life-'));
 
 export async function tryBramble(...argv: string[]): Promise<ExecResult> {
@@ -57,13 +62,18 @@ export async function stop(boards: readonly string[]): Promise<void> {
 }
 
 /** Erases what Bramble keeps on the boards, and starts them cold. Each keeps its settings and its token, as a new card has them. */
-export async function newCards(boards: readonly string[], whileOff?: () => Promise<void>): Promise<void> {
+export async function newCards(
+  boards: readonly string[],
+  whileOff?: () => Promise<void>,
+  beforePlug?: () => Promise<void>,
+): Promise<void> {
   await stop(boards);
   const erase = 'rm -rf /srv/bramble; find /var/lib/bramble -mindepth 1 -maxdepth 1 -exec rm -rf {} +';
   await Promise.all(boards.map(async (board) => rack.exec(board, ['sh', '-c', erase])));
   await whileOff?.();
   await Promise.all(boards.map(async (board) => rack.exec(board, ['sync', '-f', '/var/lib/bramble'])));
   await rack.pull(...boards);
+  await beforePlug?.();
   await rack.plug(...boards);
 }
 
@@ -85,6 +95,20 @@ export async function untilMembers(): Promise<void> {
   );
 }
 
+/** Waits until these boards call themselves healthy, with no change on trial. */
+export async function untilHealthy(boards: readonly string[]): Promise<void> {
+  const identity = await (await loadKubeconfig(rack.paths.kubeconfig)).load();
+  for (const { name, address: host } of rack.layout.boards.filter((one) => boards.includes(one.name))) {
+    const link = linkTo({ name, isControl: false, host, port: MAINTENANCE_PORT }, identity);
+    const check = async (): Promise<boolean> => {
+      const { problems, trial } = await link.state();
+      assert.deepEqual([problems, trial], [[], undefined]);
+      return true;
+    };
+    await until(`${name} is healthy`, check, WAIT);
+  }
+}
+
 export function say(text: string): void {
   process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
 }
@@ -96,17 +120,16 @@ const container = {
   imagePullPolicy: 'Never',
   command: ['httpd', '-f', '-p', '8080', '-h', '/etc'],
 };
+const nodeAffinity = {
+  requiredDuringSchedulingIgnoredDuringExecution: {
+    nodeSelectorTerms: [{ matchExpressions: [{ key: CONTROL_ROLE, operator: 'DoesNotExist' }] }],
+  },
+};
 const pod = {
   terminationGracePeriodSeconds: 1,
-  affinity: {
-    nodeAffinity: {
-      requiredDuringSchedulingIgnoredDuringExecution: {
-        nodeSelectorTerms: [
-          { matchExpressions: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'DoesNotExist' }] },
-        ],
-      },
-    },
-  },
+  ...(WORKERS.length > 0
+    ? { affinity: { nodeAffinity } }
+    : { tolerations: [{ key: CONTROL_ROLE, operator: 'Exists' }] }),
   containers: [{ ...container, volumeMounts: [{ name: 'd', mountPath: '/d' }] }],
   volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }],
 };

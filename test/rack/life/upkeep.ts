@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { SYSTEM_UPDATE } from '../../../src/api/system-updates.ts';
 import { until } from '../harness.ts';
 import {
   ALL,
   bramble,
   folder,
   IN_LIFE,
+  untilHealthy,
   untilMembers,
   rack,
   readData,
@@ -34,6 +36,9 @@ done
 dpkg --install 1.deb
 { cat 2/DEBIAN/control; echo 'Filename: ./2.deb'; echo "Size: $(stat -c %s 2.deb)"; echo "SHA256: $(sha256sum <2.deb | cut -c 1-64)"; } >Packages`;
 const PACKAGES: Readonly<Record<string, string>> = { w1: 'life-tool', c3: 'linux-image-life' };
+const WEEKLY: Readonly<Record<string, string>> = { w2: 'life-weekly', c1: 'linux-image-weekly' };
+/** Time for `bramble apply` to get to c1. */
+const WINDOW_IN_MS = 240_000;
 
 export const UPKEEP: Scenes = {
   async system() {
@@ -66,6 +71,36 @@ export const UPKEEP: Scenes = {
       /w2: registryMirrors: .*images.invalid.* -> \{\}/,
     );
     assert.equal((await rack.tryExec('w2', mirror)).code, 1);
+    await Promise.all(ALL.map(async (name) => rack.exec(name, ['rm', '-r', APT_CONF, '/srv/apt'])));
+  },
+  async weekly() {
+    const sum = await writeData();
+    await Promise.all(ALL.map(async (name) => rack.exec(name, ['sh', '-c', REPOSITORY, WEEKLY[name] ?? ''])));
+    const starts = async (): Promise<string> =>
+      rack.exec('c1', ['journalctl', '-qu', 'bramble-join', '-g', '^Finished']);
+    // The rack's boards keep UTC.
+    const due = new Date(Date.now() + WINDOW_IN_MS).toUTCString();
+    await bramble(
+      'apply',
+      await shelfFile({}, { systemUpdates: `${due.slice(0, 3)} ${due.slice(17, 22)}` }),
+      '--yes',
+      '--hold',
+      '1',
+    );
+    const before = await starts();
+    const marks = [
+      'get',
+      'nodes',
+      '-o',
+      `jsonpath={.items[*].spec.unschedulable}{.items[*].metadata.annotations.${SYSTEM_UPDATE}}`,
+    ];
+    const isDone = async (): Promise<boolean> => (await starts()) !== before && (await rack.kubectl(marks)) === '';
+    await until('c1 has updated itself, and takes pods again', isDone, { ...WAIT, timeoutMs: 900_000, everyMs: 5_000 });
+    for (const [name, one] of Object.entries(WEEKLY))
+      assert.equal(await rack.exec(name, ['dpkg-query', '-Wf', '${Version}', one]), '2');
+    assert.equal(await readData(), sum);
+    await untilHealthy(ALL);
+    await bramble('apply', await shelfFile({}), '--yes', '--hold', '1');
     await Promise.all(ALL.map(async (name) => rack.exec(name, ['rm', '-r', APT_CONF, '/srv/apt'])));
   },
   async rotate() {
@@ -103,6 +138,20 @@ export const UPKEEP: Scenes = {
     assert.deepEqual([await containers(), await readData()], [running, sum]);
     await untilMembers();
   },
+};
+
+/** These leave a rack with other roles. */
+export const GROWTH: Scenes = {
+  async five() {
+    const sum = await writeData();
+    await bramble('board', 'promote', 'w1', 'w2', '--yes');
+    assert.equal((await bramble('status')).match(/ (leader|follower) /g)?.length, 5);
+    assert.equal(await readData(), sum);
+    await rack.pull('c1', 'c2');
+    const write = ['create', 'configmap', 'five', ...IN_LIFE, '--request-timeout=5s'];
+    await until('three of five go on', async () => rack.kubectl(write), WAIT);
+    await rack.plug('c1', 'c2');
+  },
   async grow() {
     const sum = await writeData();
     assert.match(
@@ -132,12 +181,15 @@ export const UPKEEP: Scenes = {
   },
 };
 
-/** bramble.yaml of the rack, with more settings for w2. */
-async function shelfFile(own: object): Promise<string> {
+/** bramble.yaml of the rack, with more settings for w2 and at its top. */
+async function shelfFile(own: object, top: object = {}): Promise<string> {
   const { boards, apiAddress: api, serviceAddresses: loadBalancer } = rack.layout;
   const entries = boards.map(({ name, role }) => [name, { role, ...(name === 'w2' ? own : {}) }] as const);
   const evictionHard = 'memory.available<100Mi,pid.available<5%';
   const path = join(folder, 'bramble.yaml');
-  await writeFile(path, JSON.stringify({ api, loadBalancer, evictionHard, boards: Object.fromEntries(entries) }));
+  await writeFile(
+    path,
+    JSON.stringify({ api, loadBalancer, evictionHard, ...top, boards: Object.fromEntries(entries) }),
+  );
   return path;
 }
