@@ -10,6 +10,7 @@ import { FragmentTable } from '../nft/fragment-table.ts';
 import type { Table } from '../nft/table.ts';
 import { pause, pauseInStep } from '../process/pause.ts';
 import { baseTable, CHAIN } from './base-table.ts';
+import type { Canary } from './canary.ts';
 import type { ProxyMetrics } from './proxy-metrics.ts';
 import { countLocalReady } from './endpoint-choice.ts';
 import { Frontends } from './frontends.ts';
@@ -27,6 +28,8 @@ export interface ProxierOptions {
   readonly nodeAddresses: readonly string[];
   readonly services: Lister<Service>;
   readonly nft: Nft;
+  /** With it, flushed rules are noticed sooner and at less cost. */
+  readonly canary?: Canary | undefined;
   readonly conntrack: Conntrack;
   readonly metrics: ProxyMetrics;
   /** Told of each Service's health check port, and of those that have none. */
@@ -46,11 +49,16 @@ const INTERVAL_MS_MAX = 1000;
 const INTERVAL_FACTOR = 10;
 /** How often the table is looked for, in case someone flushed all rules: kube-proxy looks for its canary each 15 s or more. */
 const CHECK_MS = 15_000;
+/** The same while the canary says that all is well. Another firewall might be the one that refuses it. */
+const CALM_CHECK_MS = 60_000;
+/** In step with the agent's look at the routes, so that it wakes no more often for this. */
+const CANARY_MS = 2000;
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 30_000;
 
-/** Owner of the ranges' part of the table. No Service has this key: theirs have a slash. */
+/** Owners of parts of the table. No Service has these keys: theirs have a slash. */
 const RANGES = 'ranges';
+const CANARY = 'canary';
 
 /** Keeps the table `bramble` of one family equal to the Services and EndpointSlices that it is told of. */
 export class Proxier {
@@ -72,6 +80,7 @@ export class Proxier {
     this.#context = context;
     this.#base = baseTable({ family: context.family, clusterCidr, nodeAddresses });
     this.#table = new FragmentTable(this.#base);
+    this.#table.set(CANARY, options.canary?.fragment);
   }
 
   /** What the rules of all Services depend on, as this node's Node now says it. */
@@ -210,14 +219,23 @@ export class Proxier {
   }
 
   async #checkNowAndThen(signal: AbortSignal): Promise<void> {
+    const { clock, canary } = this.#options;
+    let [checkedMs, isTrusted] = [clock.monotonicMs(), true];
     while (!signal.aborted) {
-      await pauseInStep(this.#options.clock, CHECK_MS, signal);
-      if (!signal.aborted) await this.#check(signal);
+      await pauseInStep(clock, canary === undefined ? CHECK_MS : CANARY_MS, signal);
+      if (signal.aborted || !this.#isKernelKnown) continue;
+      const isCalm = (await canary?.isRefused()) === true;
+      isTrusted ||= isCalm;
+      const afterMs = isCalm ? CALM_CHECK_MS : isTrusted || canary === undefined ? 0 : CHECK_MS;
+      if (clock.monotonicMs() - checkedMs < afterMs) continue;
+      checkedMs = clock.monotonicMs();
+      // A canary that gives false alarms must not start nft at each look.
+      if (await this.#isIntact(signal)) isTrusted = isCalm;
+      else if (!signal.aborted) this.#writeAgain();
     }
   }
 
-  async #check(signal: AbortSignal): Promise<void> {
-    if (!this.#isKernelKnown || (await this.#isIntact(signal)) || signal.aborted) return;
+  #writeAgain(): void {
     this.#options.log.warn('another program flushed the rules: they are written again');
     this.#isKernelKnown = false;
     this.#wake.ring();

@@ -8,6 +8,7 @@ import { createConntrack, makeRoomForFlows, type Conntrack } from '../host/connt
 import type { Log } from '../process/log.ts';
 import { createNft, type Nft } from '../host/nft.ts';
 import { runTogether } from '../process/run-together.ts';
+import { createCanary } from './canary.ts';
 import { guardExternalIps } from './external-ips.ts';
 import { runHealthServer, runMetricsServer } from './health-server.ts';
 import { Proxier } from './proxier.ts';
@@ -74,6 +75,8 @@ export async function runProxy(options: ProxyOptions, signal: AbortSignal): Prom
     const contextNow = (): ProxyContext => ({ ...contextOf(own, node()), isRefused: guard.isRefused });
     const outside = {
       nft,
+      // A given `nft` may work in another network namespace than this process.
+      canary: options.nft === undefined ? createCanary(family) : undefined,
       conntrack: options.conntrack ?? createConntrack([], familyOf(clusterCidr)),
       metrics,
       health,

@@ -57,8 +57,8 @@ void t.test('a pod finds a Service by its name', { skip, timeout: 180_000 }, asy
     execFileSync('sh', ['-c', `cat | ${argv.join(' ')}`], { input, stdio: ['pipe', 'ignore', 'inherit'] });
   }
 
-  const inPod = async (code: string): Promise<string> => {
-    const [program, ...args] = [...client.prefix, process.execPath, '--input-type=module', '-e', code];
+  const inPod = async (code: string, where = client): Promise<string> => {
+    const [program, ...args] = [...where.prefix, process.execPath, '--input-type=module', '-e', code];
     return (await promisify(execFile)(program, args)).stdout.trim();
   };
   const asking = `
@@ -96,4 +96,12 @@ void t.test('a pod finds a Service by its name', { skip, timeout: 180_000 }, asy
   await once(agent, 'exit');
   // Not ECONNREFUSED: most resolver libraries would give up at once.
   await t.rejects(inPod(asking), /ETIMEOUT/, 'a question is not refused while the agent starts again');
+
+  const canary = `
+    import { execSync } from 'node:child_process';
+    import { createCanary } from '${new URL('../../src/proxy/canary.ts', import.meta.url).href}';
+    const before = await createCanary('ip').isRefused();
+    execSync('nft flush table ip bramble');
+    console.log(before, await createCanary('ip').isRefused());`;
+  t.equal(await inPod(canary, node), 'true false', "the proxy's canary tells whether its rules are there");
 });

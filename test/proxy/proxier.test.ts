@@ -3,6 +3,7 @@ import type { EndpointSlice, Service } from '../../src/api/objects.ts';
 import type { Conntrack, Flow } from '../../src/host/conntrack.ts';
 import { silentLog } from '../../src/process/log.ts';
 import { healthAnswer } from '../../src/proxy/health-server.ts';
+import { createCanary } from '../../src/proxy/canary.ts';
 import { Proxier } from '../../src/proxy/proxier.ts';
 import type { ServiceHealth } from '../../src/proxy/service-health.ts';
 import { ProxyMetrics } from '../../src/proxy/proxy-metrics.ts';
@@ -27,7 +28,7 @@ class World {
   readonly #proxier: Proxier;
   readonly #running: Promise<void>;
 
-  constructor() {
+  constructor(isRefused?: (nft: FakeNft) => boolean) {
     const conntrack: Conntrack = {
       flows: async (protocol) => this.flows.filter((flow) => flow.protocol === protocol),
       delete: async (flow) => void this.forgotten.push(flow),
@@ -42,6 +43,7 @@ class World {
         byIndex: () => [],
       },
       nft: this.nft,
+      canary: isRefused && { ...createCanary('ip'), isRefused: async () => isRefused(this.nft) },
       conntrack,
       metrics: this.metrics,
       health: { set: (key, health) => void this.health.set(key, health) },
@@ -78,8 +80,8 @@ class World {
   }
 }
 
-async function open(t: { teardown: (act: () => Promise<void>) => unknown }): Promise<World> {
-  const world = new World();
+async function open(t: { teardown: (act: () => Promise<void>) => unknown }, isRefused?: (nft: FakeNft) => boolean): Promise<World> {
+  const world = new World(isRefused);
   t.teardown(() => world.stop());
   await settle();
   await world.clock.advance(100);
@@ -169,6 +171,24 @@ for (const [what, flush] of [
     t.equal(world.rulesLost, 1);
     await world.clock.advance(30_000);
     t.equal(world.rulesLost, 1, 'once');
+  });
+
+for (const [canary, isRefused, withinSeconds, checksAtRest] of [
+  ['works', (nft: FakeNft) => nft.rules(TABLE, 'services').length > 0, 2, 2],
+  ['always passes', () => false, 16, 8],
+  ['is refused by another firewall', () => true, 62, 2],
+] as const)
+  void t.test(`With a canary that ${canary}, Proxier notices a flush within ${withinSeconds} s`, async (t) => {
+    const world = await open(t, isRefused);
+    const pass = async (seconds: number): Promise<void> => {
+      for (let i = 0; i < seconds; i += 1) await world.clock.advance(1000);
+    };
+    await pass(125);
+    const checks = world.nft.transactions.filter(([first]) => first !== undefined && 'flush' in first);
+    t.equal(checks.length, checksAtRest, 'and seldom starts nft at rest');
+    world.nft.flushRuleset();
+    await pass(withinSeconds);
+    t.equal(world.rulesLost, 1);
   });
 
 void t.test('Proxier forgets flows to an endpoint that is gone, once the rules have changed', async (t) => {
