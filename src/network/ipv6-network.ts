@@ -26,7 +26,8 @@ interface Ipv6NetworkOptions {
   readonly commandPrefix?: readonly string[] | undefined;
 }
 
-const TABLES = ['bramble', 'bramble-network', 'bramble-policy', 'bramble-load-balancer'];
+/** The policies keep their table with or without a prefix. */
+const TABLES = ['bramble', 'bramble-network', 'bramble-load-balancer'];
 /** Interfaces whose other end is a pod: a pod must not be the board's router. */
 const INNER = /^(lo|cni|veth|docker|bramble)/;
 
@@ -54,7 +55,6 @@ export class Ipv6Network {
       if (!INNER.test(name) && (await this.#net.setting(path)) === '1') await this.#net.set(path, '2');
     }
     await this.#net.set('ipv6/conf/all/forwarding', '1');
-    await this.#net.set('bridge/bridge-nf-call-ip6tables', '1');
     await this.#net.ensureAddress(`${this.#address}/64`, { device: uplink, isHidden: true }, signal);
   }
 

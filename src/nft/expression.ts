@@ -8,7 +8,7 @@ export type Expression =
         readonly field: 'saddr' | 'daddr' | 'sport' | 'dport' | 'type';
       };
     }
-  | { readonly meta: { readonly key: 'l4proto' | 'mark' | 'iifname' | 'oifname' } }
+  | { readonly meta: { readonly key: 'l4proto' | 'mark' | 'iifname' | 'oifname' | 'pkttype' } }
   | { readonly ct: { readonly key: 'state' | 'status' | 'direction' } }
   | { readonly ct: { readonly key: 'saddr'; readonly family: 'ip'; readonly dir: 'reply' } }
   | { readonly ct: { readonly key: 'proto-src'; readonly dir: 'reply' } }
@@ -39,6 +39,8 @@ export const destinationPort: Expression = { payload: { protocol: 'th', field: '
 /** The type of an ICMPv6 message, such as `nd-neighbor-solicit`. */
 export const icmpv6Type: Expression = { payload: { protocol: 'icmpv6', field: 'type' } };
 export const inputInterface: Expression = { meta: { key: 'iifname' } };
+/** `host`, `broadcast` or `multicast`, by the frame's destination. */
+export const packetType: Expression = { meta: { key: 'pkttype' } };
 export const packetMark: Expression = { meta: { key: 'mark' } };
 export const connectionState: Expression = { ct: { key: 'state' } };
 /** `original` for packets from whoever made the connection, `reply` for the others. */

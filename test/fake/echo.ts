@@ -21,7 +21,7 @@ if (verb === 'serve') {
   udp.bind(Number(port), () => process.stdout.write('ready\n'));
 } else {
   const [transport, address = '', port, times] = args;
-  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4').bind(0);
+  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4').bind(0, () => socket.setBroadcast(true));
   for (let i = 0; i < Number(times); i += 1) {
     const answer = await (transport === 'tcp' ? askTcp(address, Number(port)) : askUdp(address, Number(port)));
     process.stdout.write(`${answer}\n`);

@@ -213,6 +213,7 @@ void t.test('IPv6 from switching it on to switching it off', { skip: LACKS_CNI, 
 
   await endWith();
   await agent('a', a, '192.168.7.1');
-  t.same(clean(), ['', '', ''], 'switched off, nothing stays');
+  await eventually('the policy closes IPv6', () => !a.run('nft list ruleset ip6').includes('map'));
+  t.same(clean(), ['table ip6 bramble-policy\n', '', ''], 'switched off, nothing else stays');
   t.equal(await home.ask(a, 'fd00::9'), 'laptop fd00::1');
 });

@@ -18,7 +18,7 @@ import { policyTable } from './policy-table.ts';
 export interface PodPoliciesOptions {
   readonly client: ApiClient;
   readonly nodeName: string;
-  /** With it, a second table judges IPv6. */
+  /** With it, the second table judges IPv6; without, it refuses all IPv6 between pods. */
   readonly ipv6Prefix?: string | undefined;
   /** Tells where the engines of Ingresses are: to policies they are pods like those of other clusters' ingress controllers. */
   readonly endpointSlices: Informer<EndpointSlice>;
@@ -37,7 +37,7 @@ const RETRY_MS = 1000;
 const REST_MS = 2 ** 30;
 
 /**
- * Holds this board's pods to the cluster's NetworkPolicies, in the nftables table `ip bramble-policy`. The rules stay when it
+ * Holds this board's pods to the cluster's NetworkPolicies, in the nftables tables `bramble-policy`. The rules stay when it
  * ends: a board whose agent starts again has its walls. Other boards' pods are watched only while there is a policy.
  */
 export class PodPolicies {
@@ -58,7 +58,7 @@ export class PodPolicies {
     this.#options = options;
     this.#clock = clock;
     this.#nft = nft;
-    this.#rules = [new PolicyRules('ip'), ...(options.ipv6Prefix === undefined ? [] : [new PolicyRules('ip6')])];
+    this.#rules = [new PolicyRules('ip'), new PolicyRules(options.ipv6Prefix === undefined ? 'closed-ip6' : 'ip6')];
     this.#policies = createInformer(client, networkPolicies, { clock, log });
     const listed = createInformer(client, pods, { clock, log, transform: slim });
     this.#pods = options.correctPods?.(listed) ?? listed;

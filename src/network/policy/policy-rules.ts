@@ -3,19 +3,22 @@ import type { Family } from '../../nft/expression.ts';
 import { FragmentTable } from '../../nft/fragment-table.ts';
 import type { Fragment } from '../../nft/table.ts';
 import { planPolicies, type PolicyWorld } from './policy-plan.ts';
-import { policyTable } from './policy-table.ts';
+import { closedIpv6Table, policyTable } from './policy-table.ts';
 
 /** The policies' table of one family, and what the kernel has of it. */
 export class PolicyRules {
   readonly family: Family;
+  readonly #isClosed: boolean;
   readonly #table: FragmentTable;
   /** The table's content as text, by owner. */
   readonly #planned = new Map<string, string>();
   #isKernelKnown = false;
 
-  constructor(family: Family) {
-    this.family = family;
-    this.#table = new FragmentTable(policyTable(family));
+  /** @param kind `closed-ip6` lets no IPv6 pass from a pod to another */
+  constructor(kind: Family | 'closed-ip6') {
+    this.#isClosed = kind === 'closed-ip6';
+    this.family = kind === 'ip' ? 'ip' : 'ip6';
+    this.#table = new FragmentTable(this.#isClosed ? closedIpv6Table() : policyTable(this.family));
   }
 
   /** Whether the last transaction emptied something that the next one deletes. */
@@ -29,7 +32,7 @@ export class PolicyRules {
   }
 
   async apply(world: PolicyWorld, nft: Nft, signal: AbortSignal): Promise<void> {
-    this.#plan(planPolicies(world, this.family));
+    if (!this.#isClosed) this.#plan(planPolicies(world, this.family));
     const commands = this.#isKernelKnown ? this.#table.changes() : this.#table.replacement();
     this.#isKernelKnown = false; // until the answer says otherwise
     await nft.apply(commands, signal);

@@ -6,6 +6,7 @@ import {
   type Family,
   icmpv6Type,
   inputInterface,
+  packetType,
   sourceAddress,
 } from '../../nft/expression.ts';
 import { drop, equals, isIn, lookup, type Rule } from '../../nft/statement.ts';
@@ -23,7 +24,9 @@ export const POLICY_SET = {
 } as const;
 
 /** After the translation of destinations, and before that of sources: pods are seen as they are. */
-const FILTER = 0;
+const HOOK = { type: 'filter', hook: 'forward', priority: 0 } as const;
+const NAME = 'bramble-policy';
+const IS_FROM_POD = equals(inputInterface, BRIDGE);
 
 /**
  * The table of NetworkPolicies without any in it. Each packet is judged in the direction in which its connection was made: so
@@ -37,14 +40,16 @@ export function policyTable(family: Family): Table {
   const rules = [
     ...(family === 'ip6' ? linkRules() : []),
     { statements: [equals(connectionDirection, 'reply'), accept], comment: 'answers' },
+    // The bridge would hand these to each of its pods, and the address does not tell which are isolated.
+    { statements: [equals(packetType, { set: ['broadcast', 'multicast'] }), IS_FROM_POD, drop] },
     { statements: [isIn(concat(source, destination), POLICY_SET.selves), accept] },
     { statements: [lookup(source, POLICY_SET.egress)] },
     { statements: [lookup(destination, POLICY_SET.ingress)] },
   ];
   return {
     family,
-    name: 'bramble-policy',
-    chains: new Map([['forward', { hook: { type: 'filter', hook: 'forward', priority: FILTER }, rules }]]),
+    name: NAME,
+    chains: new Map([['forward', { hook: HOOK, rules }]]),
     sets: new Map([
       [POLICY_SET.ingress, { type: [address], isVerdictMap: true }],
       [POLICY_SET.egress, { type: [address], isVerdictMap: true }],
@@ -54,13 +59,19 @@ export function policyTable(family: Family): Table {
   };
 }
 
+/** The IPv6 table of a cluster without IPv6. Pods have link-local addresses all the same, which no policy can name. */
+export function closedIpv6Table(): Table {
+  const chains = new Map([['forward', { hook: HOOK, rules: [{ statements: [IS_FROM_POD, drop] }] }]]);
+  return { family: 'ip6', name: NAME, chains, sets: new Map(), elements: new Map() };
+}
+
 /** Pods of one bridge must find each other, as by ARP. Their link-local addresses, which no policy can name, serve nothing else. */
 function linkRules(): Rule[] {
   const isDiscovery = equals(icmpv6Type, { set: ['nd-neighbor-solicit', 'nd-neighbor-advert'] });
   return [
     { statements: [isDiscovery, { accept: null }] },
     ...[sourceAddress('ip6'), destinationAddress('ip6')].map((address) => ({
-      statements: [equals(inputInterface, BRIDGE), equals(address, addressOrPrefix('fe80::/10')), drop],
+      statements: [IS_FROM_POD, equals(address, addressOrPrefix('fe80::/10')), drop],
     })),
   ];
 }

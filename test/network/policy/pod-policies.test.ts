@@ -8,6 +8,8 @@ import { createInformer } from '../../../src/client/informer.ts';
 import { endpointSlices, namespaces, networkPolicies, pods } from '../../../src/client/resources.ts';
 import { silentLog } from '../../../src/process/log.ts';
 import { createNft } from '../../../src/host/nft.ts';
+import { createNetLinks } from '../../../src/host/net-links.ts';
+import { prepareHost } from '../../../src/network/prepare-host.ts';
 import { PodPolicies } from '../../../src/network/policy/pod-policies.ts';
 import { createFakeApiClient } from '../../fake/api-client.ts';
 import { canMakeNamespaces, NetworkNamespace } from '../../fake/network-namespace.ts';
@@ -54,26 +56,30 @@ void t.test('PodPolicies on the packets of one node', { skip, timeout: 110_000 }
     for (const one of [node, ...hosts.values()]) one.delete();
   });
   node.run('sysctl -qw net.ipv4.ip_forward=1');
+  node.run('sysctl -qw net.bridge.bridge-nf-call-iptables=0 net.bridge.bridge-nf-call-ip6tables=0');
   node.run('ip link add cni0 type bridge');
   node.run('ip address add 10.244.1.1/24 dev cni0');
   node.run('ip link set cni0 up');
-  node.run('sysctl -qw net.bridge.bridge-nf-call-iptables=1');
+  await prepareHost(createNetLinks(node.prefix), { uplink: 'cni0', log: silentLog });
   for (const name of ['db', 'web', 'late'] as const) {
     const one = new NetworkNamespace(`bpp${process.pid}-${name}`);
     hosts.set(name, one);
     node.connect({ device: `veth-${name}` }, one, { device: 'eth0', address: `${ADDRESS[name]}/24` });
     node.run(`ip link set veth-${name} master cni0`);
-    const [program, ...args] = [...one.prefix, process.execPath, ECHO, 'serve', name, '8080'];
+    one.run(`ip address add fe80::${ADDRESS[name].slice(-2)}/64 dev eth0 nodad`);
+    one.run('ip route add default via 10.244.1.1');
+    const [program, ...args] = [...one.prefix, process.execPath, ECHO, 'serve', name, '8080', ...(name === 'db' ? ['::'] : [])];
     const server = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     servers.push(server);
     await once(server.stdout, 'data');
   }
 
-  const ask = async (from: Name | 'node', to: Name): Promise<string> => {
+  const askAt = async (from: Name | 'node', transport: 'tcp' | 'udp', address: string): Promise<string> => {
     const prefix = (from === 'node' ? node : hosts.get(from))?.prefix ?? [];
-    const [program, ...args] = [...prefix, process.execPath, ECHO, 'ask', 'tcp', ADDRESS[to], '8080', '1'];
-    return (await promisify(execFile)(program, args)).stdout.trim();
+    const [program, ...args] = [...prefix, process.execPath, ECHO, 'ask', transport, address, '8080', '1'];
+    return (await promisify(execFile)(program, args)).stdout.trim().replace('::ffff:', '');
   };
+  const ask = async (from: Name | 'node', to: Name): Promise<string> => askAt(from, 'tcp', ADDRESS[to]);
   /** The answer once it is that one, or the last of many: the rules follow the API within a moment. */
   const askUntil = async (from: Name, to: Name, wanted: string): Promise<string> => {
     let last = '';
@@ -94,6 +100,14 @@ void t.test('PodPolicies on the packets of one node', { skip, timeout: 110_000 }
     t.equal(await askUntil('web', 'db', 'timeout'), 'timeout');
     t.equal(await ask('node', 'db'), 'db 10.244.1.1');
     t.equal(await ask('db', 'web'), 'web 10.244.1.11', 'what it asks itself is answered');
+  });
+
+  await t.test('addresses that no policy can name are no way around it', async (t) => {
+    t.equal(await askAt('web', 'tcp', 'fe80::11%eth0'), 'timeout');
+    t.match(await askAt('node', 'tcp', 'fe80::11%cni0'), /^db fe80/, 'the board gets there');
+    // The open pods would answer a broadcast too.
+    for (const name of ['web', 'late'] as const) hosts.get(name)?.run('nft add table inet deaf ; add chain inet deaf in { type filter hook input priority 0 ; } ; add rule inet deaf in udp dport 8080 drop');
+    for (const address of ['10.244.1.255', '255.255.255.255']) t.equal(await askAt('web', 'udp', address), 'timeout', address);
   });
 
   await t.test('another policy opens a way', async (t) => {
