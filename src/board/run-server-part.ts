@@ -41,6 +41,7 @@ import { Haproxy } from '../ingress/haproxy/engine.ts';
 import { runIngress } from '../ingress/run-ingress.ts';
 import { runScheduler } from '../scheduler/run-scheduler.ts';
 import { EtcdClient } from '../store/client/etcd-client.ts';
+import { boardMemoryBytes } from './memory-limits.ts';
 import { API_PORT, type Board, serverIdentity } from './board.ts';
 import { parseServerFlags } from './flags/api-server-flags.ts';
 import { localClient } from './local-client.ts';
@@ -317,7 +318,7 @@ async function networkSettings(board: Board, signal: AbortSignal): Promise<void>
 }
 
 function ingressEngine({ files, log }: Board): Haproxy {
-  return new Haproxy({ savedFile: join(files.data, 'ingress.json'), log: log.part('ingress') });
+  return new Haproxy({ savedFile: join(files.data, 'ingress.json'), memoryBytes: boardMemoryBytes, log: log.part('ingress') });
 }
 
 async function ingress(board: Board, identity: string, signal: AbortSignal): Promise<void> {

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { WebSocket, WebSocketServer } from 'ws';
 import { INGRESS_PORTS } from '../../src/api/load-balancer.ts';
+import { issue } from '../../src/pki/pki.ts';
 import { until } from '../controller/real-cluster.ts';
-import { EngineRig } from './rig/engine-rig.ts';
-import { ingress } from './rig/objects.ts';
+import { EngineRig, HOME } from './rig/engine-rig.ts';
+import { ingress, secret } from './rig/objects.ts';
 import { skip, type Version, VERSIONS } from './rig/programs.ts';
 
 t.setTimeout(300_000);
@@ -14,13 +15,13 @@ const { signal } = new AbortController();
 const chat = ingress({ name: 'chat', host: 'chat.test', service: 'chat' });
 /** Each number gives a filter of its own, which takes a reload. */
 const filtered = (number: number) =>
-  ingress({ host: 'other.test', annotations: { 'upstream-vhost': `v${number}.test` } });
+  ingress({ host: 'other.test', annotations: { 'upstream-vhost': `v${number}.test`, 'proxy-read-timeout': `${100 + number}` } });
 
 async function open(
   version: Version,
-  oldBytesMax = 1 << 30,
+  memoryBytes = 2 ** 34,
 ): Promise<{ rig: EngineRig; connect: () => Promise<WebSocket> }> {
-  const rig = await EngineRig.open(version, { oldBytesMax });
+  const rig = await EngineRig.open(version, { memoryBytes: async () => memoryBytes });
   const server = createServer();
   new WebSocketServer({ server }).on('connection', (socket) => socket.on('message', (data) => socket.send(data)));
   await rig.addApp('chat', server);
@@ -37,6 +38,33 @@ async function echoes(socket: WebSocket): Promise<boolean> {
   if (socket.readyState !== WebSocket.OPEN) return false;
   socket.send('hello');
   return Promise.race([once(socket, 'message').then(() => true), once(socket, 'close').then(() => false)]);
+}
+
+async function changeLive(t: Test, rig: EngineRig): Promise<void> {
+  const secure = (host: string, vhost: string, secretName = '') =>
+    ingress({ host, annotations: { 'upstream-vhost': vhost }, spec: { tls: [{ hosts: [host], secretName }] } });
+  const own = async (commonName: string) => {
+    const wish = { authority: HOME, subject: { commonName }, altNames: ['*.own.test'], nowMs: Date.now() };
+    const { certPem, keyPem } = await issue({ ...wish, usages: ['server'], lifetimeMs: 86_400_000 });
+    return secret('own', { 'tls.crt': certPem, 'tls.key': keyPem });
+  };
+  const seen = async (host: string): Promise<string> => {
+    const { certificate, echo, status } = await rig.get(host, '/', { isTls: true });
+    return `${String(certificate?.subject.CN)} ${echo?.headers.host ?? status}`;
+  };
+  const [one, two] = [secure('one.own.test', 'b', 'own'), secure('two.own.test', 'c', 'own')];
+  await rig.serve([chat, secure('first.test', 'a')]);
+  const { reloads } = rig;
+  await rig.serve([chat]);
+  t.equal(await seen('first.test'), 'ingress.local 404');
+  await rig.serve([chat, secure('second.test', 'x-1.test:81'), one, two], [await own('old')]);
+  t.same([await seen('second.test'), await seen('two.own.test')], ['second.test x-1.test:81', 'old c']);
+  const renewed = await own('renewed');
+  await rig.serve([chat, one, two], [renewed]);
+  t.same([await seen('one.own.test'), await seen('two.own.test')], ['renewed b', 'renewed c']);
+  await rig.serve([chat, two], [renewed]);
+  t.same([await seen('one.own.test'), await seen('two.own.test')], ['ingress.local 404', 'renewed c']);
+  t.equal(rig.reloads, reloads);
 }
 
 void t.test('changes of routes cut nothing, and requests are logged and counted', { skip }, async (t) => {
@@ -88,6 +116,7 @@ for (const version of VERSIONS) {
     async (t) => {
       const { rig, connect } = await open(version, 0);
       t.teardown(async () => rig.close());
+      await t.test('but certificates, texts and filters that it has had take no reload', async (t) => changeLive(t, rig));
       const first = await connect();
       await rig.serve([chat, filtered(1)]);
       const second = await connect();

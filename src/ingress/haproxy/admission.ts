@@ -45,7 +45,6 @@ export class Admission {
     const render = (count: number): Files => this.#render(plan, offer, parts.slice(0, count));
     const check = async (count: number): Promise<string | undefined> => {
       const files = render(count);
-      // The map of routes holds nothing that HAProxy could refuse.
       const text = fixedText(files);
       const reason = text === this.#lastGood ? undefined : await this.#engine.check(files, signal);
       if (reason === undefined && count === parts.length) this.#lastGood = text;

@@ -2,7 +2,7 @@ import { textHash } from '../../api/text-hash.ts';
 import { encodedPattern, escapeRegex } from '../plan/path-text.ts';
 import type { Backend, Cors, Filters, HeaderChange, Rewrite, ServerCheck } from '../plan/route-plan.ts';
 import { identityRules, sourceRules } from './guard-rules.ts';
-import { answer, type ConfigFiles, formatted, formatText, has, IS, pathRegex, quoted, routeField } from './words.ts';
+import { answer, type ConfigFiles, formatted, formatText, has, IS, pathRegex, quoted, routeField, RouteTexts } from './words.ts';
 
 const ALPN = { http: '', https: '', h2c: ' proto h2', h2: ' alpn h2' } as const;
 
@@ -13,11 +13,12 @@ export interface Destination {
   /** Set where the section leaves the server to `txn.route`. */
   readonly address?: string;
   readonly port?: string;
+  readonly texts?: string;
 }
 
 /**
  * Adds the section that serves one backend of a route, with the route's filters. Routes with equal filters share it, since a
- * single server is not written there: so most routes come and go by the map alone.
+ * single server and the texts of headers and redirects are not written there: so most routes come and go by the map alone.
  *
  * @param engine the engine's own address
  */
@@ -31,6 +32,7 @@ export function addBackend(config: ConfigFiles, filters: Filters, backend: Backe
     (backend.servers.length === 1 && affinity === undefined && /^(.*):(\d+)$/.exec(backend.servers.join())) || [];
   const isByMap = address !== undefined && port !== undefined && redirect === undefined;
   const asked = login === undefined ? '' : config.shared('backend', serverLines(config, login.backend, {}), 'login');
+  const texts = new RouteTexts();
   const name = config.shared('backend', [
     ...(redirectsToHttps ? [`http-request redirect scheme https code 308 if !${IS.https} !${IS.challenge}`] : []),
     ...sourceRules(config, filters),
@@ -39,10 +41,10 @@ export function addBackend(config: ConfigFiles, filters: Filters, backend: Backe
     ...(rewrite === undefined ? [] : rewriteRules(rewrite)),
     ...(redirect === undefined
       ? []
-      : [`http-request redirect location ${formatted(redirect.location)} code ${redirect.code}`]),
+      : [`http-request redirect location ${texts.formatted(redirect.location)} code ${redirect.code}`]),
     ...[filters, backend].flatMap(({ requestHeaders = [], responseHeaders = [] }) => [
-      ...requestHeaders.map((change) => headerRule('http-request', change)),
-      ...responseHeaders.map((change) => headerRule('http-after-response', change)),
+      ...requestHeaders.map((change) => headerRule('http-request', change, texts)),
+      ...responseHeaders.map((change) => headerRule('http-after-response', change, texts)),
     ]),
     ...(timeoutMs === undefined ? [] : [`timeout server ${timeoutMs}ms`]),
     ...(isByMap
@@ -50,7 +52,14 @@ export function addBackend(config: ConfigFiles, filters: Filters, backend: Backe
       : []),
     ...serverLines(config, isByMap ? { ...backend, servers: ['0.0.0.0:0'] } : backend, filters),
   ]);
-  return isByMap ? { backend: name, address, port } : { backend: name };
+  return { backend: name, texts: texts.field, ...(isByMap ? { address, port } : {}) };
+}
+
+/** Adds the sections of routes without filters, so that the first such route, or a Service's last pod, takes no reload. */
+export function addUsualBackends(config: ConfigFiles, engine: string): void {
+  for (const redirectsToHttps of [false, true])
+    for (const servers of [[], ['0.0.0.0:0']])
+      addBackend(config, { redirectsToHttps }, { weight: 1, servers, protocol: 'http' }, engine);
 }
 
 /** A server's options for TLS. */
@@ -61,9 +70,9 @@ export function tlsOptions(config: ConfigFiles, check: ServerCheck | undefined):
   return ` ssl verify required ca-file ${file} verifyhost ${quoted(hostname)}${identity === undefined ? '' : ` crt ${config.file(identity, 'pem')}`}`;
 }
 
-function headerRule(phase: string, change: HeaderChange): string {
+function headerRule(phase: string, change: HeaderChange, texts: RouteTexts): string {
   if (change.action === 'remove') return `${phase} del-header ${quoted(change.name)}`;
-  return `${phase} ${change.action}-header ${quoted(change.name)} ${formatted(change.value)}`;
+  return `${phase} ${change.action}-header ${quoted(change.name)} ${texts.formatted(change.value)}`;
 }
 
 /** The pattern meets the path with its reserved characters still encoded, so that `%2F` arrives; failing that, the decoded one. */

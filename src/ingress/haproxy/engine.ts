@@ -1,14 +1,15 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { exec, execAny } from '../../host/exec.ts';
 import { readFileIfThere, writeFileAtomic } from '../../host/file.ts';
 import type { Log } from '../../process/log.ts';
 import { ControlSocket } from './control-socket.ts';
+import { canServe, changeLive } from './live-changes.ts';
 import { routeMetrics } from './route-metrics.ts';
-import { ACCESS_LOG_BYTES, fixedText, MAIN_FILE, ROUTE_MAP, ROUTE_TABLE } from './words.ts';
+import { ACCESS_LOG_BYTES, MAIN_FILE, ROUTE_TABLE } from './words.ts';
 
 /** A configuration: the text of each file by its name. */
 export type Files = ReadonlyMap<string, string>;
@@ -31,8 +32,8 @@ export interface HaproxyOptions {
   readonly log: Log;
   /** The path of HAProxy's master socket. */
   readonly socket?: string;
-  /** The memory that processes of earlier configurations may take, beside the latest of them. */
-  readonly oldBytesMax?: number;
+  /** The board's memory, of which processes of earlier configurations may take a share. */
+  readonly memoryBytes: () => Promise<number>;
   readonly program?: readonly string[];
   /** Starts HAProxy on the main file, or has it read that again; by its systemd unit unless set. */
   readonly reload?: (mainFile: string, signal: AbortSignal) => Promise<void>;
@@ -41,8 +42,8 @@ export interface HaproxyOptions {
 const UNIT = 'bramble-ingress.service';
 const UNIT_FILE = `/opt/bramble/systemd/${UNIT}`;
 const SOCKET = '/run/bramble-ingress/master.sock';
-/** Leaves the unit's limit room for two current processes. */
-const OLD_BYTES_MAX = 80 << 20;
+/** Half of the unit's `MemoryHigh`: the rest is for the current process and the one before it. */
+const OLD_MEMORY_SHARE = 0.09;
 /** The end of the access log of earlier processes, beside the configurations. */
 const EARLIER_LOG = 'earlier.log';
 const START_MS = 60_000;
@@ -60,7 +61,6 @@ export class Haproxy implements IngressEngine {
       program: ['/usr/sbin/haproxy'],
       reload: reloadUnit,
       socket: SOCKET,
-      oldBytesMax: OLD_BYTES_MAX,
       ...options,
     };
     this.#control = new ControlSocket(this.#options.socket);
@@ -137,38 +137,39 @@ export class Haproxy implements IngressEngine {
 
   async #start(files: Files, signal: AbortSignal): Promise<void> {
     const { root } = this.#options;
-    const version = hashOf(JSON.stringify([...files]));
-    // The running process tells by its description whether it differs from these files in more than the map.
-    const description = hashOf(fixedText(files));
+    const version = createHash('sha256').update(JSON.stringify([...files])).digest('hex').slice(0, 32);
     const before = existsSync(root) ? await readdir(root) : [];
+    // A process names by its description the folder that it has started with.
     await writeAll(
       join(root, version),
-      new Map(files).set(MAIN_FILE, `${files.get(MAIN_FILE)}global\n  description ${description}\n`),
+      new Map(files).set(MAIN_FILE, `${files.get(MAIN_FILE)}global\n  description ${version}\n`),
     );
     await rm(join(root, 'next'), { force: true });
     await symlink(version, join(root, 'next'));
     await rename(join(root, 'next'), join(root, 'current'));
-    const isSame = (await this.#control.running(signal))?.description === description;
-    if (!isSame || !(await this.#replaceRoutes(files, signal))) await this.#reload(description, signal);
-    for (const old of before)
-      if (!['current', version, EARLIER_LOG].includes(old)) await rm(join(root, old), { recursive: true, force: true });
+    const { description } = (await this.#control.running(signal)) ?? {};
+    const loaded = before.find((name) => name === description);
+    const isChanged = loaded !== undefined && (await this.#changeLive(loaded, files, signal));
+    if (!isChanged) await this.#reload(version, signal);
+    const kept = ['current', version, EARLIER_LOG, isChanged ? loaded : ''];
+    for (const old of before) if (!kept.includes(old)) await rm(join(root, old), { recursive: true, force: true });
   }
 
-  /** Gives false when it takes a reload after all. */
-  async #replaceRoutes(files: Files, signal: AbortSignal): Promise<boolean> {
+  /** Gives false when it takes a reload. */
+  async #changeLive(loaded: string, files: Files, signal: AbortSignal): Promise<boolean> {
     try {
-      if (files.get(MAIN_FILE)?.includes(ROUTE_MAP) === true)
-        await this.#control.replaceRoutes(files.get(ROUTE_MAP) ?? '', signal);
+      if (!canServe(await readAll(join(this.#options.root, loaded)), files)) return false;
+      await changeLive(this.#control, files, signal);
       return true;
     } catch (error) {
       signal.throwIfAborted();
-      this.#options.log.warn('the map of routes is loaded by a reload instead', { error });
+      this.#options.log.warn('routes and certificates are loaded by a reload instead', { error });
       return false;
     }
   }
 
   async #reload(description: string, signal: AbortSignal): Promise<void> {
-    const { root, reload, oldBytesMax, log } = this.#options;
+    const { root, reload, memoryBytes, log } = this.#options;
     const logSoFar = await this.#rawLog(signal);
     const old = await this.#control.running(signal);
     await reload(join(root, 'current', MAIN_FILE), signal);
@@ -181,13 +182,9 @@ export class Haproxy implements IngressEngine {
       await sleep(20, undefined, { signal });
     }
     await writeFile(join(root, EARLIER_LOG), logSoFar, { mode: 0o600 });
-    const connections = await this.#control.limitOldProcesses(oldBytesMax, signal);
+    const connections = await this.#control.limitOldProcesses((await memoryBytes()) * OLD_MEMORY_SHARE, signal);
     if (connections > 0) log.warn('ended connections of earlier configurations to free memory', { connections });
   }
-}
-
-function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 32);
 }
 
 /** A unit without the socket does not run, or was started by a release whose unit had none. */
@@ -202,6 +199,11 @@ async function writeAll(folder: string, files: Files): Promise<void> {
   await Promise.all(
     Array.from(files, async ([name, text]) => writeFile(join(folder, basename(name)), text, { mode: 0o600 })),
   );
+}
+
+async function readAll(folder: string): Promise<Files> {
+  const read = async (name: string): Promise<[string, string]> => [name, await readFile(join(folder, name), 'utf8')];
+  return new Map(await Promise.all((await readdir(folder)).map(read)));
 }
 
 /** HAProxy's first alert, without the process id and the place in our files, which differ from one check to the next. */

@@ -33,6 +33,8 @@ export interface EngineOptions {
 /** As nginx. Encoded, it still fits a buffer. */
 const PATH_BYTES_MAX = 8192;
 const PROXY_HOPS_MAX = 3;
+/** Stands between the shares of a route with several backends. */
+const NEXT_SHARE = '~';
 const NO_BACKEND: Backend = { weight: 1, servers: [], protocol: 'http' };
 /** Queries are left out, since they may hold tokens. */
 const LOG_FORMAT = `%Ts.%ms %[var(txn.client)] %[${routeField('owner')}] %{+Q,+E}[var(txn.host)] %HM %{+Q,+E}HPO %ST %B %Ta`;
@@ -46,8 +48,7 @@ export function addFrontend(
 ): void {
   const lines = binds(config, frontend, options);
   if (lines.length === 0) return;
-  const shares = new Set<string>();
-  const valueOf = (route: Route, rank: number): string => addRoute(config, { ...route, rank }, shares, options.address);
+  const valueOf = (route: Route, rank: number): string => addRoute(config, { ...route, rank }, options.address);
   const hosts = Map.groupBy(
     own.filter(({ isFallback }) => isFallback !== true),
     ({ host }) => host,
@@ -72,15 +73,15 @@ export function addFrontend(
     ...fallbackRules,
     `http-request track-sc0 ${routeField('owner')} table ${ROUTE_TABLE}`,
     `${answer(404, 'No route of this cluster is for this host and path.')} if ${isLost}`,
-    ...(shares.size === 0 ? [] : [`http-request set-var(txn.dice) rand(${DICE})`, ...shares]),
+    ...shareRules(own),
     // After a reload, a busy connection ends with its next answer, so that the client's next request meets the new routes.
     'http-after-response set-header Connection close if { stopping } !{ status 101 }',
     `use_backend %[${routeField('backend')}]`,
   ]);
 }
 
-/** Adds the route's backends, and gives its text for `txn.route`. Rules that pick one of several backends go to `shares`. */
-function addRoute(config: ConfigFiles, route: Route & { rank: number }, shares: Set<string>, engine: string): string {
+/** Adds the route's backends, and gives its text for `txn.route`. */
+function addRoute(config: ConfigFiles, route: Route & { rank: number }, engine: string): string {
   const { rank, filters, match, backends } = route;
   // cert-manager's routes answer their own challenges.
   const about = {
@@ -88,16 +89,19 @@ function addRoute(config: ConfigFiles, route: Route & { rank: number }, shares: 
     owner: ownerLabel(route.owner),
     takesChallenges: Number(/^\/\\?\.well-known\/acme-challenge\/./.test(match.path)),
   };
-  const valueOf = (backend: Backend): string =>
-    routeValue({ ...about, ...addBackend(config, filters, backend, engine) });
+  const valueOf = (backend: Backend, bound = DICE): string =>
+    routeValue({ ...about, bound, ...addBackend(config, filters, backend, engine) });
   if (backends.length <= 1) return valueOf(backends[0] ?? NO_BACKEND);
-  const [values, bounds] = [backends.map(valueOf), diceBounds(backends)];
-  const value = routeValue({ ...about, backend: config.nameOf(JSON.stringify([values, bounds]), 'shares') });
-  for (const [index, own] of values.entries())
-    shares.add(
-      `http-request set-var(txn.route) str(${own}) if { var(txn.route) -m str ${value} } { var(txn.dice) -m int lt ${bounds[index]} }`,
-    );
-  return value;
+  const bounds = diceBounds(backends);
+  return backends.map((backend, index) => valueOf(backend, bounds[index])).join(`|${NEXT_SHARE}`);
+}
+
+/** Drops shares from the front of `txn.route` until the dice falls into the first. */
+function shareRules(routes: readonly Route[]): string[] {
+  const most = routes.reduce((found, { backends }) => Math.max(found, backends.length), 1);
+  const isBeyond = `${has('dice')} { ${routeField('bound')},sub(txn.dice) -m int le 0 }`;
+  const next = `http-request set-var(txn.route) var(txn.route),field(2,${NEXT_SHARE},0) if ${isBeyond}`;
+  return most === 1 ? [] : [`http-request set-var(txn.dice) rand(${DICE}) if { var(txn.route) -m sub ${NEXT_SHARE} }`, ...Array.from({ length: most - 1 }, () => next)];
 }
 
 /** The lines by which HTTP comes in; none for a port that has streams alone. */
@@ -116,7 +120,7 @@ function binds(
     const verify = clientCheck?.isOptional === true ? 'optional ca-ignore-err all crt-ignore-err all' : 'required';
     const clients =
       clientCheck === undefined ? '' : ` ca-file ${config.file(clientCheck.authorities, 'crt')} verify ${verify}`;
-    return `ssl crt-list ${config.list(lines)}${clients}`;
+    return `ssl crt-list ${config.certificates(id, lines)}${clients}`;
   };
   return ports.flatMap(({ port, isTls, isUdp }) => {
     if (isUdp === true) return [];

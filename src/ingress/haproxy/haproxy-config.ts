@@ -1,4 +1,5 @@
 import type { RoutePlan } from '../plan/route-plan.ts';
+import { addUsualBackends } from './backend-section.ts';
 import { ENGINE_SCRIPT } from './engine-script.ts';
 import { addFrontend, type EngineOptions } from './frontend-section.ts';
 import { LOGIN_HEADER, loginSocket } from './guard-rules.ts';
@@ -55,6 +56,7 @@ export function engineFiles(
   config.section('ring access', ['format raw', 'maxlen 1024', `size ${ACCESS_LOG_BYTES}`]);
   config.section('defaults', DEFAULTS);
   config.section(`backend ${ROUTE_TABLE}`, [`stick-table type string len 200 size 10k store ${COLUMNS}`]);
+  addUsualBackends(config, options.address);
   for (const frontend of frontends)
     addFrontend(
       config,

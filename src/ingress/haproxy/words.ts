@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { textHash } from '../../api/text-hash.ts';
 import type { Backend, Owner, Template, Variable } from '../plan/route-plan.ts';
 
@@ -62,8 +63,8 @@ export function has(variable: string): string {
   return `{ var(txn.${variable}) -m found }`;
 }
 
-/** The fields of `txn.route`, between bars. */
-const ROUTE_FIELDS = ['rank', 'backend', 'owner', 'address', 'port', 'takesChallenges'] as const;
+/** The fields of `txn.route`, between bars. A route with several backends has them for each, and `bound` ends each one's share. */
+const ROUTE_FIELDS = ['rank', 'backend', 'owner', 'address', 'port', 'takesChallenges', 'bound', 'texts'] as const;
 
 /** The text of `txn.route`. */
 export function routeValue(fields: Readonly<Partial<Record<(typeof ROUTE_FIELDS)[number], string | number>>>): string {
@@ -73,6 +74,31 @@ export function routeValue(fields: Readonly<Partial<Record<(typeof ROUTE_FIELDS)
 /** The expression that reads one field of it. */
 export function routeField(name: (typeof ROUTE_FIELDS)[number], variable = 'route'): string {
   return `var(txn.${variable}),field(${ROUTE_FIELDS.indexOf(name) + 1},|)`;
+}
+
+/** More would make each request of the route slower, and its line too long for HAProxy's socket. */
+const TEXTS_BYTES_MAX = 600;
+
+/** A route's own texts, such as the values of its headers. They are in the map, so that its section stays when they change. */
+export class RouteTexts {
+  readonly #encoded: string[] = [];
+
+  /** The field `texts`. */
+  get field(): string {
+    return this.#encoded.join('.');
+  }
+
+  /** One word in HAProxy's log format. */
+  formatted(template: Template): string {
+    return quoted(template.map((part) => this.#fetch(part) ?? formatText([part])).join(''));
+  }
+
+  #fetch(part: Template[number]): string | undefined {
+    if (typeof part !== 'string' || part === '') return undefined;
+    const encoded = Buffer.from(part.replaceAll(/\p{Cc}/gu, ' ')).toString('base64url');
+    if (this.field.length + encoded.length > TEXTS_BYTES_MAX) return undefined;
+    return `%[${routeField('texts')},field(${this.#encoded.push(encoded)},.),ub64dec]`;
+  }
 }
 
 /** The owner in the access log and the metrics. */
@@ -124,6 +150,12 @@ export class ConfigFiles {
     return this.file(lines.map((line) => `${line}\n`).join(''), 'list');
   }
 
+  /** Adds a frontend's list of certificates, and gives its file name. The name stays when they change. */
+  certificates(frontend: string, lines: readonly string[]): string {
+    this.#files.set(`${frontend}.certs`, lines.map((line) => `${line}\n`).join(''));
+    return `${frontend}.certs`;
+  }
+
   /** Adds a map of `KEY VALUE` lines, and gives its file name. */
   map(lines: readonly string[]): string {
     return this.file(lines.map((line) => `${line}\n`).join(''), 'map');
@@ -156,7 +188,12 @@ export class ConfigFiles {
   }
 }
 
-/** All that HAProxy reads only at its start, as one text. */
+/** Whether HAProxy takes a new content of this file while it runs. */
+export function isLive(name: string): boolean {
+  return name === ROUTE_MAP || name.endsWith('.certs');
+}
+
+/** All that HAProxy could refuse, as one text. */
 export function fixedText(files: ReadonlyMap<string, string>): string {
   return JSON.stringify([...files].filter(([name]) => name !== ROUTE_MAP));
 }

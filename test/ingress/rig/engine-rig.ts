@@ -36,7 +36,7 @@ export function echoing(app: string): RequestListener {
     );
 }
 
-type Limits = Pick<HaproxyOptions, 'oldBytesMax'>;
+type Limits = Partial<Pick<HaproxyOptions, 'memoryBytes'>>;
 
 /** Real HAProxy at a loopback address of its own, with the apps `a`, `b` and `c` in the namespaces `home` and `other`. */
 export class EngineRig {
@@ -61,7 +61,7 @@ export class EngineRig {
       else this.#master.reload();
     };
     const files = { savedFile: join(folder, 'saved.json'), root: join(folder, 'run'), socket };
-    const haproxy = new Haproxy({ ...files, ...more, program, reload, log: silentLog });
+    const haproxy = new Haproxy({ ...files, memoryBytes: async () => 1 << 30, ...more, program, reload, log: silentLog });
     const unconfined = (files: Files): Files =>
       new Map(
         Array.from(files, ([name, text]) => [
