@@ -167,13 +167,17 @@ function clientRules(config: ConfigFiles, { ports }: Frontend, trustedProxies: r
   ];
 }
 
-/** A plain path is its own reading; the script reads all others. */
+/** The start of a request's target: HTTP/2 has scheme and host there. */
+const ORIGIN = '^(?i:https?://[^/?#]*)?';
+/** Printable characters without `%;#\`, and no segment that is empty or begins with a dot. */
+const PLAIN_TARGET = String.raw`${ORIGIN}(?:/(?![/.])[!"$&-.0-:<->@-\[\]-~]*+)++(?:\?|\z)`;
+
+/** A plain path is its own reading, and meets one expression; the script reads all others. */
 const PATH_RULES = [
   `${answer(414, 'The path is too long.')} if { path -m len gt ${PATH_BYTES_MAX} }`,
-  `acl is_odd path -m reg ${quoted(String.raw`[^!-~]|[%;#\\]|/[/.]`)}`,
-  'http-request lua.read_path if is_odd',
-  'http-request set-var(txn.path) path if !is_odd',
-  `${answer(400, 'The path cannot be read.')} unless ${has('path')} { url -m reg -i ${quoted('^(https?://[^/?#]*)?/')} }`,
+  `http-request set-var(txn.path) path if { url -m reg ${quoted(PLAIN_TARGET)} }`,
+  `http-request lua.read_path if !${has('path')} { url -m reg ${quoted(`${ORIGIN}/`)} }`,
+  `${answer(400, 'The path cannot be read.')} unless ${has('path')}`,
   `http-request set-path %[var(txn.sent)] if ${has('sent')}`,
 ];
 
