@@ -52,9 +52,9 @@ async function startBare(port: number, lines: string): Promise<() => Promise<voi
 
 function routeOf(name: string, rule: Rule = {}, port = PORTS.page): GatewayRoute {
   const spec = {
-    parentRefs: [{ name: 'door' }],
+    parentRefs: [{ name: 'door', sectionName: 'http' }],
     hostnames: [`${name}.test`],
-    rules: [{ ...rule, backendRefs: [{ name: 'app', port }] }],
+    rules: [{ backendRefs: [{ name: 'app', port }], ...rule }],
   };
   return { apiVersion: GATEWAY_VERSION, kind: 'HTTPRoute', metadata: named(name), spec };
 }
@@ -110,7 +110,10 @@ const stopBare = await startBare(PORTS.bare, `server s ${service.spec?.clusterIP
 const barePid =
   childrenOf(process.pid).find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`${PORTS.bare}.cfg`)) ??
   0;
-const listeners = [{ name: 'http', port: 80, protocol: 'HTTP' }];
+const listeners = [
+  { name: 'http', port: 80, protocol: 'HTTP' },
+  { name: 'https', port: 443, protocol: 'HTTPS', tls: { options: { 'bramble.local/certificate': 'home' } } },
+];
 const door = {
   apiVersion: GATEWAY_VERSION,
   kind: 'Gateway',
@@ -130,6 +133,7 @@ await until(
 );
 const [own] = (await admin.list(services, { namespace: 'kube-system' })).items;
 const engine = { address, port: Number(own?.spec?.ports?.[0]?.targetPort) };
+const tlsPort = Number(own?.spec?.ports?.[1]?.targetPort);
 const workers = (): number[] => childrenOf(rig.masterPid);
 
 const rounds = [];
@@ -144,11 +148,19 @@ for (const [key, title] of [
   console.log(`${title}: bare ${bare.toFixed(1)}, Bramble ${ours.toFixed(1)} (${(ours / bare).toFixed(2)} x)`);
 }
 
-const SORTS = {
-  'a new path': (): Rule => ({}),
-  'a new filter': (value: string): Rule => ({
-    filters: [{ type: 'ResponseHeaderModifier', responseHeaderModifier: { set: [{ name: 'x-change', value }] } }],
-  }),
+const header = (name: string, value: string): Rule => ({
+  filters: [{ type: 'ResponseHeaderModifier', responseHeaderModifier: { set: [{ name, value }] } }],
+});
+const shares = (weight: number): Rule => ({
+  backendRefs: [weight, 1].map((own) => ({ name: 'app', port: PORTS.page, weight: own })),
+});
+/** Each change also has a path of its own, whose first answer shows that it has arrived. */
+const SORTS: Record<string, (number: number) => Rule & { readonly tlsHost?: string }> = {
+  'a new path': () => ({}),
+  'a new host with a certificate': (number) => ({ tlsHost: `moving-${number}.test` }),
+  'new weights': shares,
+  'a new value of a header': (number) => header('x-change', String(number)),
+  'a filter that no route has had': (number) => header(`x-change-${number}`, 'yes'),
 };
 const sockets: WebSocket[] = [];
 const agent = new Agent({ keepAlive: true });
@@ -167,10 +179,22 @@ for (const [sort, ruleOf] of Object.entries(SORTS)) {
     await once(socket, 'open');
     sockets.push(socket);
     const path = `/change-${sockets.length}`;
-    const body = { spec: routeOf('moving', { ...ruleOf(path), matches: [{ path: { value: path } }] }).spec };
+    const { tlsHost, ...rule } = ruleOf(sockets.length);
+    const [isTls, host] = [tlsHost !== undefined, tlsHost ?? 'moving.test'];
+    const { spec } = routeOf('moving', { ...rule, matches: [{ path: { value: path } }] });
+    const parentRefs = [{ name: 'door', sectionName: isTls ? 'https' : 'http' }];
+    const body = { spec: { ...spec, hostnames: [host], parentRefs } };
+    const hasArrived = async (): Promise<boolean> => {
+      const { status, certificate } = await ask(engine, host, path, {
+        from: address,
+        isTls,
+        port: isTls ? tlsPort : engine.port,
+      });
+      return status === 200 && (!isTls || certificate?.subject.CN === host);
+    };
     const startMs = performance.now();
     await admin.patch(GATEWAY_RESOURCES.httpRoutes, named('moving'), { type: 'merge', body });
-    while ((await ask(engine, 'moving.test', path, { from: address })).status !== 200) await sleep(10);
+    while (!(await hasArrived())) await sleep(10);
     times.push(performance.now() - startMs);
     await sleep(500);
   }

@@ -318,7 +318,11 @@ async function networkSettings(board: Board, signal: AbortSignal): Promise<void>
 }
 
 function ingressEngine({ files, log }: Board): Haproxy {
-  return new Haproxy({ savedFile: join(files.data, 'ingress.json'), memoryBytes: boardMemoryBytes, log: log.part('ingress') });
+  return new Haproxy({
+    savedFile: join(files.data, 'ingress.json'),
+    memoryBytes: boardMemoryBytes,
+    log: log.part('ingress'),
+  });
 }
 
 async function ingress(board: Board, identity: string, signal: AbortSignal): Promise<void> {

@@ -46,14 +46,14 @@ export class FakeAcmeAuthority {
     this.#proofs = proofs;
   }
 
-  static async start(proofs: Proofs): Promise<FakeAcmeAuthority> {
+  static async start(proofs: Proofs, address = '127.0.0.1'): Promise<FakeAcmeAuthority> {
     const nowMs = Date.now();
     const authority = await createAuthority('Fake', nowMs);
     const subject = { commonName: 'localhost' };
     const own = await issue({
       authority,
       subject,
-      altNames: ['127.0.0.1'],
+      altNames: [address],
       usages: ['server'],
       nowMs,
       lifetimeMs: DAY_MS,
@@ -78,13 +78,14 @@ export class FakeAcmeAuthority {
         }
       })();
     });
-    server.listen(0, '127.0.0.1');
+    server.listen(0, address);
     await once(server, 'listening');
     return fake;
   }
 
   url(path: string): string {
-    return `https://127.0.0.1:${(this.#server.address() as AddressInfo).port}${path}`;
+    const { address, port } = this.#server.address() as AddressInfo;
+    return `https://${address}:${port}${path}`;
   }
 
   stop(): void {

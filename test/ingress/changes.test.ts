@@ -15,7 +15,10 @@ const { signal } = new AbortController();
 const chat = ingress({ name: 'chat', host: 'chat.test', service: 'chat' });
 /** Each number gives a filter of its own, which takes a reload. */
 const filtered = (number: number) =>
-  ingress({ host: 'other.test', annotations: { 'upstream-vhost': `v${number}.test`, 'proxy-read-timeout': `${100 + number}` } });
+  ingress({
+    host: 'other.test',
+    annotations: { 'upstream-vhost': `v${number}.test`, 'proxy-read-timeout': `${100 + number}` },
+  });
 
 async function open(
   version: Version,
@@ -116,7 +119,9 @@ for (const version of VERSIONS) {
     async (t) => {
       const { rig, connect } = await open(version, 0);
       t.teardown(async () => rig.close());
-      await t.test('but certificates, texts and filters that it has had take no reload', async (t) => changeLive(t, rig));
+      await t.test('but certificates, texts and filters that it has had take no reload', async (t) =>
+        changeLive(t, rig),
+      );
       const first = await connect();
       await rig.serve([chat, filtered(1)]);
       const second = await connect();

@@ -80,7 +80,10 @@ class World {
   }
 }
 
-async function open(t: { teardown: (act: () => Promise<void>) => unknown }, isRefused?: (nft: FakeNft) => boolean): Promise<World> {
+async function open(
+  t: { teardown: (act: () => Promise<void>) => unknown },
+  isRefused?: (nft: FakeNft) => boolean,
+): Promise<World> {
   const world = new World(isRefused);
   t.teardown(() => world.stop());
   await settle();

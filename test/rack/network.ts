@@ -5,23 +5,18 @@
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { addressAt } from '../../src/api/address.ts';
 import { boardIpv6 } from '../../src/api/ipv6-plan.ts';
 import { exec } from '../../src/host/exec.ts';
 import { SWITCH_NAMESPACE } from '../../src/rack/host-network.ts';
 import { BUSYBOX_IMAGE } from '../../src/rack/rack-images.ts';
 import { NetworkNamespace } from '../fake/network-namespace.ts';
-import { openRack, until } from './harness.ts';
+import { until } from './harness.ts';
+import { apply, create, field, IN_HOME, rack, WAIT } from './network-stage.ts';
 
-const { signal } = new AbortController();
-const WAIT = { timeoutMs: 180_000, everyMs: 1_000, signal };
 const PREFIX = 'fd3c:91a7:5e02::/48';
-const rack = await openRack('boards', signal);
 const { boards, apiAddress, serviceAddresses } = rack.layout;
 
-const IN_HOME = ['--namespace', 'home'];
 const inLink = (last: number): string => addressAt(`${apiAddress}/24`, last);
 
 const SCENES: Readonly<Record<string, () => Promise<void>>> = {
@@ -157,29 +152,6 @@ function pod(name: string, nodeName: string, annotations: object = {}): object {
   const containers = [{ name, image: BUSYBOX_IMAGE, command, ports }];
   const metadata = { name, labels: { app: name }, annotations };
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, terminationGracePeriodSeconds: 1, containers } };
-}
-
-async function create(...objects: object[]): Promise<void> {
-  const items = [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'home' } }, ...objects];
-  const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-  await until('the objects are taken', async () => rack.kubectl(['apply', ...IN_HOME, '-f', '-'], list), WAIT);
-}
-
-async function field(object: string, path: string): Promise<string> {
-  return rack.kubectl(['get', ...IN_HOME, object, '-o', `jsonpath={${path}}`]);
-}
-
-async function apply(settings: object): Promise<void> {
-  const file = join(rack.paths.kubeconfig, '../network.yaml');
-  const evictionHard = 'memory.available<100Mi,pid.available<5%';
-  const roles = Object.fromEntries(boards.map(({ name, role }) => [name, { role }]));
-  await writeFile(
-    file,
-    JSON.stringify({ api: apiAddress, loadBalancer: serviceAddresses, evictionHard, boards: roles, ...settings }),
-  );
-  const main = join(import.meta.dirname, '../../src/main.ts');
-  const options = { timeoutMs: 600_000, env: { KUBECONFIG: rack.paths.kubeconfig } };
-  process.stdout.write((await exec([process.execPath, main, 'apply', file, '--yes', '--hold', '1'], options)).stdout);
 }
 
 const asked = process.argv.slice(2);

@@ -2,7 +2,18 @@ import { textHash } from '../../api/text-hash.ts';
 import { encodedPattern, escapeRegex } from '../plan/path-text.ts';
 import type { Backend, Cors, Filters, HeaderChange, Rewrite, ServerCheck } from '../plan/route-plan.ts';
 import { identityRules, sourceRules } from './guard-rules.ts';
-import { answer, type ConfigFiles, formatted, formatText, has, IS, pathRegex, quoted, routeField, RouteTexts } from './words.ts';
+import {
+  answer,
+  type ConfigFiles,
+  formatted,
+  formatText,
+  has,
+  IS,
+  pathRegex,
+  quoted,
+  routeField,
+  RouteTexts,
+} from './words.ts';
 
 const ALPN = { http: '', https: '', h2c: ' proto h2', h2: ' alpn h2' } as const;
 

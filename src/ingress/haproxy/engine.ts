@@ -137,7 +137,10 @@ export class Haproxy implements IngressEngine {
 
   async #start(files: Files, signal: AbortSignal): Promise<void> {
     const { root } = this.#options;
-    const version = createHash('sha256').update(JSON.stringify([...files])).digest('hex').slice(0, 32);
+    const version = createHash('sha256')
+      .update(JSON.stringify([...files]))
+      .digest('hex')
+      .slice(0, 32);
     const before = existsSync(root) ? await readdir(root) : [];
     // A process names by its description the folder that it has started with.
     await writeAll(

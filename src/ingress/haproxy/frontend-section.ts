@@ -101,7 +101,12 @@ function shareRules(routes: readonly Route[]): string[] {
   const most = routes.reduce((found, { backends }) => Math.max(found, backends.length), 1);
   const isBeyond = `${has('dice')} { ${routeField('bound')},sub(txn.dice) -m int le 0 }`;
   const next = `http-request set-var(txn.route) var(txn.route),field(2,${NEXT_SHARE},0) if ${isBeyond}`;
-  return most === 1 ? [] : [`http-request set-var(txn.dice) rand(${DICE}) if { var(txn.route) -m sub ${NEXT_SHARE} }`, ...Array.from({ length: most - 1 }, () => next)];
+  return most === 1
+    ? []
+    : [
+        `http-request set-var(txn.dice) rand(${DICE}) if { var(txn.route) -m sub ${NEXT_SHARE} }`,
+        ...Array.from({ length: most - 1 }, () => next),
+      ];
 }
 
 /** The lines by which HTTP comes in; none for a port that has streams alone. */

@@ -29,18 +29,26 @@ export async function changeLive(control: ControlSocket, files: Files, signal: A
 }
 
 /** New certificates come before old ones go, so that a host always has one. The first of a list is its default, and cannot go. */
-async function changeCertificates(control: ControlSocket, list: string, files: Files, signal: AbortSignal): Promise<void> {
+async function changeCertificates(
+  control: ControlSocket,
+  list: string,
+  files: Files,
+  signal: AbortSignal,
+): Promise<void> {
   const ask = async (command: string): Promise<string> => control.ask(command, signal);
   const insist = async (command: string): Promise<void> => {
     const answer = await ask(command);
     if (!answer.includes('Success!')) throw new Error(`HAProxy refuses a certificate: ${answer.trim()}`);
   };
   const entries = async (): Promise<{ place: string; pem: string; line: string }[]> =>
-    Array.from((await ask(`show ssl crt-list -n ${list}`)).matchAll(/^((\S+):\d+) (.*)/gm), ([, place = '', pem = '', host]) => ({
-      place,
-      pem,
-      line: `${pem} ${host}`,
-    }));
+    Array.from(
+      (await ask(`show ssl crt-list -n ${list}`)).matchAll(/^((\S+):\d+) (.*)/gm),
+      ([, place = '', pem = '', host]) => ({
+        place,
+        pem,
+        line: `${pem} ${host}`,
+      }),
+    );
   const wanted = new Set(files.get(list)?.trimEnd().split('\n'));
   const before = await entries();
   const missing = wanted.difference(new Set(before.map(({ line }) => line)));

@@ -61,7 +61,14 @@ export class EngineRig {
       else this.#master.reload();
     };
     const files = { savedFile: join(folder, 'saved.json'), root: join(folder, 'run'), socket };
-    const haproxy = new Haproxy({ ...files, memoryBytes: async () => 1 << 30, ...more, program, reload, log: silentLog });
+    const haproxy = new Haproxy({
+      ...files,
+      memoryBytes: async () => 1 << 30,
+      ...more,
+      program,
+      reload,
+      log: silentLog,
+    });
     const unconfined = (files: Files): Files =>
       new Map(
         Array.from(files, ([name, text]) => [

@@ -68,7 +68,15 @@ void t.test('PodPolicies on the packets of one node', { skip, timeout: 110_000 }
     node.run(`ip link set veth-${name} master cni0`);
     one.run(`ip address add fe80::${ADDRESS[name].slice(-2)}/64 dev eth0 nodad`);
     one.run('ip route add default via 10.244.1.1');
-    const [program, ...args] = [...one.prefix, process.execPath, ECHO, 'serve', name, '8080', ...(name === 'db' ? ['::'] : [])];
+    const [program = '', ...args] = [
+      ...one.prefix,
+      process.execPath,
+      ECHO,
+      'serve',
+      name,
+      '8080',
+      ...(name === 'db' ? ['::'] : []),
+    ];
     const server = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     servers.push(server);
     await once(server.stdout, 'data');
@@ -106,8 +114,14 @@ void t.test('PodPolicies on the packets of one node', { skip, timeout: 110_000 }
     t.equal(await askAt('web', 'tcp', 'fe80::11%eth0'), 'timeout');
     t.match(await askAt('node', 'tcp', 'fe80::11%cni0'), /^db fe80/, 'the board gets there');
     // The open pods would answer a broadcast too.
-    for (const name of ['web', 'late'] as const) hosts.get(name)?.run('nft add table inet deaf ; add chain inet deaf in { type filter hook input priority 0 ; } ; add rule inet deaf in udp dport 8080 drop');
-    for (const address of ['10.244.1.255', '255.255.255.255']) t.equal(await askAt('web', 'udp', address), 'timeout', address);
+    for (const name of ['web', 'late'] as const)
+      hosts
+        .get(name)
+        ?.run(
+          'nft add table inet deaf ; add chain inet deaf in { type filter hook input priority 0 ; } ; add rule inet deaf in udp dport 8080 drop',
+        );
+    for (const address of ['10.244.1.255', '255.255.255.255'])
+      t.equal(await askAt('web', 'udp', address), 'timeout', address);
   });
 
   await t.test('another policy opens a way', async (t) => {
