@@ -1,13 +1,14 @@
 /**
- * A card with a volatile write cache, served as one file by FUSE: `node forgetful-device-process.ts IMAGE SEED`, with
+ * A card with a volatile write cache, served as one file by FUSE: `node forgetful-device-process.ts IMAGE SEED [PACE]`, with
  * /dev/fuse open as descriptor 3. SIGKILL is its power cut. Layouts are those of linux/fuse.h, protocol 7.31.
  *
  * A flush puts all earlier writes into the image. Until then the seed decides for each write whether none of it is there,
- * all of it, or some of its sectors. So a cut forgets, reorders and tears.
+ * all of it, or some of its sectors. So a cut forgets, reorders and tears. With a pace (JSON) it is slow instead, and forgets nothing.
  */
 import { fstatSync, openSync, readSync, writeSync, writevSync } from 'node:fs';
 import { constants } from 'node:os';
 import { Random } from '../sim/raft/random.ts';
+import type { Pace } from './forgetful-disk.ts';
 
 const FUSE = 3;
 const SECTOR_BYTES = 512;
@@ -19,7 +20,8 @@ const OP = { getattr: 3, open: 14, read: 15, write: 16, statfs: 17, release: 18,
 const UNANSWERED = [2, 36, 42];
 const HEADER_BYTES = 40;
 
-const [path = '', seed = ''] = process.argv.slice(2);
+const [path = '', seed = '', paceText] = process.argv.slice(2);
+const pace = paceText === undefined ? undefined : (JSON.parse(paceText) as Pace);
 const image = openSync(path, 'r+');
 const { size } = fstatSync(image);
 const random = new Random(Number(seed));
@@ -31,8 +33,9 @@ function flush(): void {
 }
 
 function write(position: number, bytes: Buffer): void {
+  if (pace !== undefined) return void writeSync(image, bytes, 0, bytes.length, position);
   if (cached.length >= CACHED_WRITES_MAX) flush();
-  cached.push({ position, bytes });
+  cached.push({ position, bytes: Buffer.from(bytes) });
   const fate = random.pick(['lost', 'lost', 'whole', 'torn']);
   if (fate === 'whole') writeSync(image, bytes, 0, bytes.length, position);
   if (fate === 'torn')
@@ -68,7 +71,7 @@ function answer(op: number, body: Buffer): Buffer | undefined {
     case OP.read:
       return read(Number(body.readBigUInt64LE(8)), body.readUInt32LE(16));
     case OP.write:
-      write(Number(body.readBigUInt64LE(8)), Buffer.from(body.subarray(40)));
+      write(Number(body.readBigUInt64LE(8)), body.subarray(40));
       return struct(8, { 0: body.length - 40 });
     case OP.statfs:
       return struct(80);
@@ -83,12 +86,21 @@ function answer(op: number, body: Buffer): Buffer | undefined {
   }
 }
 
+/** How long a request of so many bytes takes at this pace. */
+function durationMs({ writeMs, flushMs, bytesPerSecond }: Pace, op: number, bytes: number): number {
+  if (op === OP.write) return Math.max(writeMs, (bytes / bytesPerSecond) * 1000);
+  return op === OP.fsync ? flushMs : 0;
+}
+
+const never = new Int32Array(new SharedArrayBuffer(4));
 const request = Buffer.alloc(WRITE_BYTES_MAX + 4096);
 for (;;) {
   const length = readSync(FUSE, request);
   const op = request.readUInt32LE(4);
   if (UNANSWERED.includes(op)) continue;
+  const endMs = pace === undefined ? 0 : performance.now() + durationMs(pace, op, length);
   const body = answer(op, request.subarray(HEADER_BYTES, length));
+  if (endMs > performance.now()) Atomics.wait(never, 0, 0, endMs - performance.now());
   const header = struct(16, { 0: 16 + (body?.length ?? 0) });
   header.writeInt32LE(body === undefined ? -constants.errno.ENOSYS : 0, 4);
   request.copy(header, 8, 8, 16);

@@ -12,17 +12,30 @@ const SERVE = `mount -i -t fuse -o fd=3,rootmode=100000,user_id=0,group_id=0,all
 const MOUNT = `device=$(losetup --find --show "$0"); exec 3<"$device"; losetup --detach "$device"
   mount -o noatime "$device" "$1"`;
 
+/** The speed of a device that takes one request at a time. */
+export interface Pace {
+  /** The least time for a write. */
+  readonly writeMs: number;
+  readonly flushMs: number;
+  readonly bytesPerSecond: number;
+}
+
 /**
  * A board's card: an ext4 on a block device that forgets, reorders and tears the writes that were not flushed
  * (`forgetful-device-process.ts`). A cut loses the page cache too. Needs root, FUSE and a loop device.
  */
 export class ForgetfulDisk {
   readonly #path: string;
+  readonly #pace: Pace | undefined;
   #seed: number;
   #device: { readonly process: ChildProcess; readonly ended: Promise<unknown> } | undefined;
 
-  /** @param path where it is mounted; `PATH.img` and `PATH.device` lie beside that */
-  constructor(path: string, seed = 1) {
+  /**
+   * @param path where it is mounted; `PATH.img` and `PATH.device` lie beside that
+   * @param pace makes it a device for measurements, which forgets nothing
+   */
+  constructor(path: string, seed = 1, pace?: Pace) {
+    this.#pace = pace;
     this.#path = path;
     this.#seed = seed * 1_000_003;
   }
@@ -61,6 +74,7 @@ export class ForgetfulDisk {
   async #mount(): Promise<void> {
     const program = join(import.meta.dirname, 'forgetful-device-process.ts');
     const argv = [`${this.#path}.device`, process.execPath, program, `${this.#path}.img`, `${(this.#seed += 1)}`];
+    if (this.#pace !== undefined) argv.push(JSON.stringify(this.#pace));
     await using fuse = await open('/dev/fuse', 'r+');
     const child = spawn('sh', ['-ec', SERVE, ...argv], { stdio: ['ignore', 'pipe', 'inherit', fuse.fd] });
     const ended = once(child, 'exit');
