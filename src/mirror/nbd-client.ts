@@ -1,17 +1,19 @@
 import type { Duplex } from 'node:stream';
 import {
   bigEndian,
-  byteReader,
   CAN_FLUSH,
   COMMAND,
   GREETING,
   HANDSHAKE_FLAGS,
   OPTION_EXPORT_NAME,
   OPTION_MAGIC,
+  parse,
+  type Parser,
   REPLY_BYTES,
   REPLY_MAGIC,
   REQUEST_BYTES,
   REQUEST_MAGIC,
+  sender,
 } from './nbd-wire.ts';
 
 /** Name of the one export of each storage daemon. */
@@ -34,15 +36,21 @@ export class NbdClient {
   /** Gives the reason once the connection has ended. Never rejects. */
   readonly ended: Promise<Error>;
   readonly #stream: Duplex;
+  readonly #send: ReturnType<typeof sender>;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #ready = Promise.withResolvers<void>();
+  /** Requests that wait for the handshake; undefined after it. */
+  #early: (() => void)[] | undefined = [];
   #requests = 0;
   #error: Error | undefined;
 
   /** @param bytes the least size that the export must have */
   constructor(stream: Duplex, bytes: number) {
     this.#stream = stream.on('error', () => undefined); // the reader sees it
-    this.ended = this.#readReplies(bytes).catch((error: Error) => this.close(error));
+    this.#send = sender(stream);
+    this.ended = parse(stream, this.#replies(bytes)).then(
+      () => this.close(),
+      (error: Error) => this.close(error),
+    );
   }
 
   /** Requests without a reply. */
@@ -73,7 +81,6 @@ export class NbdClient {
   close(error = new Error('the connection was closed')): Error {
     this.#error ??= error;
     this.#stream.destroy();
-    this.#ready.resolve();
     for (const { reject } of this.#waiting.values()) reject(this.#error);
     this.#waiting.clear();
     return this.#error;
@@ -82,37 +89,36 @@ export class NbdClient {
   async #request(command: number, offset: number, length: number, data?: Buffer): Promise<Buffer> {
     if (this.#error !== undefined) throw this.#error;
     const cookie = (this.#requests += 1);
-    const header = Buffer.alloc(REQUEST_BYTES);
+    const header = Buffer.allocUnsafe(REQUEST_BYTES);
     header.writeUInt32BE(REQUEST_MAGIC, 0);
-    header.writeUInt16BE(command, 6);
+    header.writeUInt32BE(command, 4); // after two bytes of flags
     header.writeBigUInt64BE(BigInt(cookie), 8);
     header.writeBigUInt64BE(BigInt(offset), 16);
     header.writeUInt32BE(length, 24);
-    void this.#ready.promise.then(() =>
-      this.#stream.write(data === undefined ? header : Buffer.concat([header, data])),
-    );
+    if (this.#early === undefined) this.#send(header, data);
+    else this.#early.push(() => this.#send(header, data));
     return new Promise((resolve, reject) => {
       this.#waiting.set(cookie, { replyBytes: command === COMMAND.read ? length : 0, resolve, reject });
     });
   }
 
-  async #readReplies(bytes: number): Promise<never> {
-    const read = byteReader(this.#stream);
-    if (!(await read(GREETING.length + 2)).subarray(0, -2).equals(GREETING)) throw new Error('it is no NBD server');
+  *#replies(bytes: number): Parser {
+    if (!(yield GREETING.length + 2).subarray(0, -2).equals(GREETING)) throw new Error('it is no NBD server');
     const name = Buffer.from(EXPORT_NAME);
     const option = [OPTION_MAGIC, bigEndian(OPTION_EXPORT_NAME, 4), bigEndian(name.length, 4), name];
     this.#stream.write(Buffer.concat([bigEndian(HANDSHAKE_FLAGS, 4), ...option]));
-    const facts = await read(10);
+    const facts = yield 10;
     if (facts.readBigUInt64BE(0) < bytes) throw new Error('its image is too small');
     if ((facts.readUInt16BE(8) & CAN_FLUSH) !== CAN_FLUSH) throw new Error('it cannot flush');
-    this.#ready.resolve();
+    for (const sendNow of this.#early ?? []) sendNow();
+    this.#early = undefined;
     for (;;) {
-      const reply = await read(REPLY_BYTES);
+      const reply = yield REPLY_BYTES;
       const cookie = Number(reply.readBigUInt64BE(8));
       const waiting = this.#waiting.get(cookie);
       if (reply.readUInt32BE(0) !== REPLY_MAGIC || waiting === undefined) throw new Error('its reply makes no sense');
       if (reply.readUInt32BE(4) !== 0) throw new DiskError(`its disk answers with error ${reply.readUInt32BE(4)}`);
-      waiting.resolve(await read(waiting.replyBytes));
+      waiting.resolve(yield waiting.replyBytes);
       this.#waiting.delete(cookie);
     }
   }

@@ -1,5 +1,6 @@
 /** The part of the NBD protocol that both of our ends speak: fixed newstyle, one export, simple replies (NBD's doc/proto.md). */
-import type { Readable } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
+import { countSpent } from './spent-buffers.ts';
 
 export const GREETING = Buffer.from('NBDMAGICIHAVEOPT');
 export const OPTION_MAGIC = GREETING.subarray(8);
@@ -15,25 +16,72 @@ export const PAYLOAD_BYTES_MAX = 32 * 2 ** 20;
 export const COMMAND = { read: 0, write: 1, disconnect: 2, flush: 3 } as const;
 /** HAS_FLAGS and SEND_FLUSH. */
 export const CAN_FLUSH = 5;
+const SLICE_BYTES = 128 * 1024;
 
-/** Gives a function that reads exactly so many bytes; one call at a time. It throws when the stream ends first. */
-export function byteReader(stream: Readable): (count: number) => Promise<Buffer> {
-  const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
-  let rest: Buffer = Buffer.alloc(0);
-  return async (count) => {
-    const parts: Buffer[] = [];
-    for (let missing = count; missing > 0;) {
-      if (rest.length === 0) {
-        const next = await chunks.next();
-        if (next.done === true) throw new Error('the connection was closed');
-        rest = next.value;
+/** A parser: it yields how many bytes it needs next, and is resumed with them. */
+export type Parser = Generator<number, void, Buffer>;
+
+/**
+ * Feeds a stream to a parser as the bytes arrive, with no promise and at most one copy for each step.
+ * Settles when the parser returns. @throws the parser's error, or Error when the stream ends first
+ */
+export async function parse(stream: Readable, parser: Parser): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  let step = parser.next();
+  /** Bytes of a step that spans chunks. */
+  let gathered: Buffer | undefined;
+  let filled = 0;
+  const take = (chunk: Buffer): void => {
+    for (let at = 0; step.done !== true && (at < chunk.length || step.value === 0);) {
+      const count = Math.min(step.value - filled, chunk.length - at);
+      const part = chunk.subarray(at, (at += count));
+      if (count < step.value) {
+        (gathered ??= Buffer.allocUnsafe(step.value)).set(part, filled);
+        if ((filled += count) < step.value) return;
       }
-      const part = rest.subarray(0, missing);
-      parts.push(part);
-      rest = rest.subarray(part.length);
-      missing -= part.length;
+      const whole = gathered ?? part;
+      gathered = undefined;
+      filled = 0;
+      step = parser.next(whole);
     }
-    return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
+    if (step.done === true) resolve();
+  };
+  stream.on('data', (chunk: Buffer) => {
+    countSpent(chunk);
+    try {
+      take(chunk);
+    } catch (error) {
+      step = { done: true, value: undefined };
+      reject(error);
+    }
+  });
+  const onEnd = (): void => reject(new Error('the connection was closed'));
+  stream.on('error', reject).on('end', onEnd).on('close', onEnd).resume();
+  if (stream.destroyed) onEnd();
+  return promise;
+}
+
+/**
+ * Gives the function that sends a header with its payload. A large payload goes slice by slice, without a copy: a TLS
+ * connection keeps a buffer of its largest write for good.
+ */
+export function sender(stream: Writable): (header: Buffer, payload?: Buffer | void) => void {
+  const slices: Buffer[] = [];
+  let isSending = false;
+  const sendNext = (): void => {
+    const slice = stream.destroyed ? undefined : slices.shift();
+    isSending = slice !== undefined;
+    if (slice === undefined) slices.length = 0;
+    else stream.write(slice, sendNext);
+  };
+  return (header, payload) => {
+    if (!payload) slices.push(header);
+    else if (payload.length < SLICE_BYTES) slices.push(Buffer.concat([header, payload]));
+    else {
+      slices.push(header);
+      for (let at = 0; at < payload.length; at += SLICE_BYTES) slices.push(payload.subarray(at, at + SLICE_BYTES));
+    }
+    if (!isSending) sendNext();
   };
 }
 

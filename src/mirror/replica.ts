@@ -9,6 +9,7 @@ import type { Range } from './block-set.ts';
 import type { CopyFiles } from './copy-files.ts';
 import type { MirrorContext } from './mirror-context.ts';
 import { pieceHashes, STRETCH_BYTES } from './piece-hashes.ts';
+import { countSpent } from './spent-buffers.ts';
 import { StorageDaemon } from './storage-daemon.ts';
 
 /** The copy when the loan begins. */
@@ -18,6 +19,9 @@ export interface LentCopy {
   /** The epoch and the boards that this board knows of. */
   readonly known: Pick<CopyNote, 'promised' | 'boards'>;
 }
+
+const RECORD_BYTES = 16 * 1024;
+const BACKLOG_BYTES_MAX = 2 ** 20;
 
 /** This board's copy, lent to a writer on another board for the life of one connection. Closing it is the fence. */
 export class Replica {
@@ -57,7 +61,8 @@ export class Replica {
     this.#socket = socket;
     const daemon = connect(this.#daemon.socket);
     for (const end of [socket, daemon]) end.on('error', () => undefined).on('close', () => void this.close());
-    socket.pipe(daemon).pipe(socket);
+    daemon.pipe(socket);
+    forward(socket, daemon);
   }
 
   async hashes(range: Range): Promise<readonly string[]> {
@@ -84,4 +89,18 @@ export class Replica {
     })();
     return this.#closing;
   }
+}
+
+/** As pipe(), but the TLS records of a large write that have arrived together go on in one system call. */
+function forward(from: Duplex, to: Duplex): void {
+  from.on('data', (chunk: Buffer) => {
+    countSpent(chunk);
+    if (chunk.length >= RECORD_BYTES && to.writableCorked === 0) {
+      to.cork();
+      setImmediate(() => to.uncork());
+    }
+    if (!to.write(chunk) && to.writableLength > BACKLOG_BYTES_MAX) from.pause();
+  });
+  to.on('drain', () => from.resume());
+  from.resume();
 }
