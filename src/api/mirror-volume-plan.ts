@@ -65,7 +65,7 @@ export function mirroredVolume(
     (a, b) => Number(b.board === chosen) - Number(a.board === chosen),
   );
   if (facts.nodes.length < wanted)
-    return `${wanted} copies take ${wanted} boards, and this shelf has ${facts.nodes.length}`;
+    return `${wanted} copies take ${wanted} boards, and this shelf has ${facts.nodes.length}; add a board, or make the claim anew with the class local`;
   if (spots.length < wanted)
     return `${wanted} running boards must have ${storage} free, and ${spots.length === 0 ? 'none has' : `only ${spots.map(({ board }) => board).join(' and ')} can`}`;
   const copies = spots.slice(0, wanted).map((spot) => ({ ...spot, state: 'partial' as const }));

@@ -98,7 +98,10 @@ void t.test('a claim without a second board waits, says why, and gets its volume
   await shelf.settle();
   t.same(
     (await shelf.events('ProvisioningFailed')).map((message) => message?.split(': ')[1]),
-    ['2 copies take 2 boards, and this shelf has 1', '2 running boards must have 4Gi free, and only w1 can'],
+    [
+      '2 copies take 2 boards, and this shelf has 1; add a board, or make the claim anew with the class local',
+      '2 running boards must have 4Gi free, and only w1 can',
+    ],
   );
   t.same(await shelf.copies('pvc-one'), ['w1 partial', 'w3 partial']);
 });
