@@ -4,6 +4,8 @@
  *
  *   node test/mirror/life.ts
  *   node test/mirror/life.ts --steps backup,blackout
+ *   npm run release -- x64 && node test/mirror/life.ts --steps upgrade      not among the others; takes minutes
+ *   node test/mirror/life.ts --steps total-loss                             nor is this: it erases all boards
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -12,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { boardsWith } from '../../src/api/mirror-record.ts';
 import { exec } from '../../src/host/exec.ts';
 import { BUSYBOX_IMAGE } from '../../src/rack/rack-images.ts';
+import { loseAllBoards } from './total-loss.ts';
 import { openRack, stopwatch, until } from '../rack/harness.ts';
 import { Ledger, mirroredApp, NUMBERED_WRITER, PATIENT, untilMirrored } from '../rack/mirrored-apps.ts';
 
@@ -25,12 +28,14 @@ const [ledger, second] = [new Ledger(), new Ledger()];
 
 /** The part gives memory back when it has been quiet for a while. */
 const TRIMMED_MS = 35_000;
-const MEMORY = `for pid in $(pgrep -f 'main.js mirror$|^qemu-storage-daemon'); do sed "s/^/$(cat /proc/$pid/comm) /" /proc/$pid/smaps_rollup; done |
+/** A command that has changed nothing after this is taken to wait. */
+const WAITS_MS = 20_000;
+const MEMORY = `for pid in $(pgrep -f 'main.js mirror$|^[a-z/]*qemu-storage-daemon'); do sed "s/^/$(cat /proc/$pid/comm) /" /proc/$pid/smaps_rollup; done |
   awk '$2 ~ /^(Rss|Pss|Pss_Anon):/ { sum[$1 " " $2] += $3 } $2 == "Rss:" { count++ }
     END { for (key in sum) printf "%s %.1f MiB, ", key, sum[key] / 1024; print count " processes" }'`;
 
 async function bramble(...argv: string[]): Promise<string> {
-  const options = { env: { KUBECONFIG: rack.paths.kubeconfig }, timeoutMs: PATIENT.timeoutMs };
+  const options = { env: { KUBECONFIG: rack.paths.kubeconfig }, timeoutMs: 4 * PATIENT.timeoutMs };
   const { stdout } = await exec([process.execPath, join(rack.paths.checkout, 'dist/src/main.js'), ...argv], options);
   console.log(`$ bramble ${argv.join(' ')}\n${stdout.trim()}`);
   return stdout;
@@ -53,6 +58,59 @@ async function restarting(work: () => Promise<unknown>): Promise<void> {
 async function field(kind: string, name: string, path: string): Promise<string> {
   return rack.kubectl(['get', kind, name, '-o', `jsonpath={${path}}`]);
 }
+
+/** Gives the volume a file of another owner, links and an empty folder. @returns describeFiles() */
+async function writeFiles(): Promise<string> {
+  const script = `mkdir -p /data/files/empty; cd /data/files; head -c 3000000 /dev/urandom >random; chown 7:8 random; chmod 640 random
+    ln -f random hard; ln -sf random soft; sync`;
+  await rack.kubectl(['exec', pod, '--', 'sh', '-ec', script]);
+  return describeFiles();
+}
+
+async function describeFiles(): Promise<string> {
+  const script = 'cd /data/files; stat -c "%N %F %a %u:%g %Y" *; stat -c %h random; sha256sum random';
+  return until('the pod answers', async () => rack.kubectl(['exec', pod, '--', 'sh', '-ec', script]), PATIENT);
+}
+
+/** Stops the peer's part, begins a command that must wait for its copy, and starts the part again. */
+async function withStaleCopy(
+  begin: (writer: string) => Promise<{ done: Promise<unknown> }>,
+): Promise<{ writer: string }> {
+  const [{ name, writer, peer }, { starts }] = [await untilMirrored(rack, app), ledger];
+  await rack.exec(peer, ['systemctl', 'stop', 'bramble-mirror']);
+  const isStale = async (): Promise<boolean> =>
+    (await field('pv', name, '.metadata.annotations.bramble/mirror')).includes('"stale"');
+  await until('the copy is stale', isStale, PATIENT);
+  const release = await rack.exec(writer, ['sh', '-c', 'ls -d /opt/bramble*']);
+  const { done } = await begin(writer);
+  assert.equal(await Promise.race([done, sleep(WAITS_MS, 'it waits')]), 'it waits');
+  assert.deepEqual([ledger.starts, await rack.exec(writer, ['sh', '-c', 'ls -d /opt/bramble*'])], [starts, release]);
+  await rack.exec(peer, ['systemctl', 'start', 'bramble-mirror']);
+  await done;
+  return { writer };
+}
+
+/** Each runs only when it is named. */
+const LONG_STEPS: Readonly<Record<string, () => Promise<void>>> = {
+  async upgrade() {
+    const [release, { starts }] = [join(rack.paths.checkout, `dist/bramble-${process.arch}.tar.gz`), ledger];
+    await withStaleCopy(async () => ({ done: bramble('upgrade', release, '--hold', '2') }));
+    await ledger.goesOn();
+    assert.equal(ledger.starts, starts, 'the pod runs on through an upgrade');
+  },
+  async 'total-loss'() {
+    const before = await writeFiles();
+    const { acknowledged, starts } = ledger;
+    await loseAllBoards(rack, bramble, {
+      backUp: async () => bramble('claim', 'copy', claim, '--wait'),
+      // Writes since the backup are lost with the boards.
+      whileOff: () => (ledger.acknowledged = acknowledged),
+      untilBack: async () => ledger.goesOn(starts),
+    });
+    assert.equal(await describeFiles(), before);
+    await untilMirrored(rack, app);
+  },
+};
 
 const STEPS: Readonly<Record<string, () => Promise<void>>> = {
   async 'to-mirrored'() {
@@ -157,8 +215,18 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(ledger.starts, starts, 'the pod runs on when the API returns');
     assert.equal(boardsWith((await untilMirrored(rack, app)).record, 'fresh').length, 2);
   },
+  async drain() {
+    const { writer } = await withStaleCopy(async (board) => {
+      await assert.rejects(bramble('drain', board, '--timeout', '4'), /has the only fresh copy/);
+      return { done: restarting(async () => bramble('drain', board)) };
+    });
+    assert.notEqual(await field('pod', pod, '.spec.nodeName'), writer);
+    await bramble('uncordon', writer);
+  },
   async 'to-local'() {
+    const before = await writeFiles();
     await restarting(async () => bramble('claim', 'convert', claim, '--to', 'local'));
+    assert.equal(await describeFiles(), before);
     assert.match(await field('pv', await field('pvc', claim, '.spec.volumeName'), '.spec.local.path'), /^\//);
   },
 };
@@ -167,7 +235,7 @@ try {
   const steps = values.steps?.split(',') ?? Object.keys(STEPS);
   await start(app, ledger, { storageClass: steps[0] === 'to-mirrored' ? 'local' : 'mirrored' });
   for (const name of steps) {
-    const [step, elapsed] = [STEPS[name], stopwatch()];
+    const [step, elapsed] = [STEPS[name] ?? LONG_STEPS[name], stopwatch()];
     if (step === undefined) throw new Error(`--steps takes ${Object.keys(STEPS).join(',')}: got ${name}`);
     await step();
     assert.deepEqual([...ledger.losses, ...second.losses], []);

@@ -8,15 +8,20 @@ import { join } from 'node:path';
 import { bindMount, unmountBelow } from '../../src/host/mount.ts';
 import { Ledger } from '../rack/mirrored-apps.ts';
 
+/** Runs Perl for each number after $i, five times a second. A shell's loop would spend a core's share on starting programs. */
+function counting(code: string): string {
+  return `perl -MIO::Handle -e '$| = 1; for ($i = shift() + 1; ; $i++) { ${code}; select(undef, undef, undef, 0.2) }' $i`;
+}
+
 /** Each script runs in the volume and talks to a Ledger. A damaged database says that it has no rows. */
 const SCRIPTS = {
   numbers: `touch log; i=$(wc -l <log); echo has $i $(awk '{ sum += $1 } END { printf "%.0f", sum }' log)
-    while i=$((i + 1)) && echo $i >>log && sync log .; do echo ack $i; sleep 0.2; done`,
+    sync . && ${counting('open(my $log, ">>", "log") or die; syswrite($log, "$i\\n") && $log->sync or die; print "ack $i\\n"')}`,
   SQLite: `sqlite3 db.sqlite 'pragma journal_mode = wal; create table if not exists numbers (n integer primary key, filling)' >&2
     [ "$(sqlite3 db.sqlite 'pragma integrity_check')" = ok ] || echo has -1 0
     found=$(sqlite3 -separator ' ' db.sqlite 'select count(*), coalesce(sum(n), 0) from numbers') || exit
     echo has $found; i=\${found% *}
-    while i=$((i + 1)) && echo "insert into numbers values ($i, randomblob(900)); select 'ack $i';"; do sleep 0.2; done |
+    ${counting('print "insert into numbers values ($i, randomblob(900)); select \\47ack $i\\47;\\n"')} |
       stdbuf -oL sqlite3 -bail -cmd 'pragma synchronous = full' db.sqlite`,
   PostgreSQL: `export PGHOST=$(dirname "$PWD") PGUSER=nobody PGDATABASE=postgres
     as='setpriv --reuid=nobody --regid=nogroup --clear-groups'
@@ -24,16 +29,16 @@ const SCRIPTS = {
     rm -f pg/postmaster.pid
     $as postgres -D pg -k $PGHOST -c listen_addresses= -c jit=off -c shared_buffers=8MB -c max_wal_size=8MB -c min_wal_size=2MB \\
       -c shared_memory_type=mmap -c dynamic_shared_memory_type=mmap -c recovery_init_sync_method=syncfs >&2 &
-    until psql -qc 'create table if not exists numbers (n bigint primary key, filling text)' >&2; do kill -0 $! || exit; sleep 0.3; done
+    until psql -qc 'create table if not exists numbers (n bigint primary key, filling text)' >&2; do kill -0 $! || exit; sleep 0.5; done
     pg_amcheck --install-missing --heapallindexed --table numbers >&2 || echo has -1 0
     found=$(psql -AtF ' ' -c 'select count(*), coalesce(sum(n), 0) from numbers') || exit
     echo has $found; i=\${found% *}
-    while i=$((i + 1)) && echo "insert into numbers values ($i, repeat(md5('$i'), 40)) returning 'ack ' || n;"; do sleep 0.2; done |
+    ${counting('print "insert into numbers values ($i, repeat(md5($i\\::text), 40)) returning \\47ack \\47 || n;\\n"')} |
       psql -qAt -v ON_ERROR_STOP=1`,
 };
 /** Writes that are never flushed, so that the copies differ at a plug. */
-const NOISE = `while dd if=/dev/urandom of=noise bs=64k count=2 seek=$(shuf -i 0-120 -n 1) oflag=direct conv=notrunc status=none
-  do sleep 0.1; done`;
+const NOISE = `i=0; while ${counting('print pack("N", rand(2 ** 32)) x 16384')} |
+  dd of=noise bs=64k count=16 seek=$(shuf -i 0-106 -n 1) iflag=fullblock oflag=direct conv=notrunc status=none; do :; done`;
 
 /** A numbered writer, and this machine's SQLite and PostgreSQL, on one volume. Their acknowledgements are noted in this process. */
 export class SoakApps {
