@@ -109,6 +109,15 @@ export function mark(seen: SeenRecord, writer: MirrorWriter, board: string, stat
   return { ...marked, epoch: nextEpoch(seen), writer: named, content: 'unclean' };
 }
 
+/**
+ * Continues a session in a new process, before its first acknowledgement. The links died with the old one, and with them all
+ * that it knew of the other copies. As in mark(), the swap is stored even if it changes no state.
+ */
+export function carryOn(seen: SeenRecord, writer: MirrorWriter): Verdict {
+  const others = boardsWith(seen.record, 'fresh').filter((board) => board !== writer.board);
+  return mark({ ...seen, record: withState(seen.record, others, 'stale', seen.now) }, writer, writer.board, 'fresh');
+}
+
 /** Ends a session: by the writer after its daemon has ended, or by the controller (unclean) when the writer's board is lost. */
 export function release(seen: SeenRecord, writer: MirrorWriter, content: 'clean' | 'unclean'): Verdict {
   const { writer: _, ...record } = seen.record;

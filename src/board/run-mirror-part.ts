@@ -9,6 +9,23 @@ import { runTogether } from '../process/run-together.ts';
 import type { Board } from './board.ts';
 import { nodeClient, openApiServers } from './node-client.ts';
 
+/**
+ * A scope of its own, so that the daemon of a mounted volume outlives this unit's process. It is protected as the unit is, and
+ * is stopped after it at a shutdown.
+ */
+const LAUNCHER = [
+  'systemd-run',
+  '--scope',
+  '--quiet',
+  '--collect',
+  '--description=Bramble: a mirrored volume',
+  '--property=Before=bramble-mirror.service',
+  '--property=KillSignal=SIGKILL',
+  '--property=MemorySwapMax=0',
+  '--property=MemoryLow=16M',
+  '--property=CPUWeight=500',
+];
+
 /** Serves the board's copies of mirrored volumes, with the Node's identity. A process apart: the agent may restart at will. */
 export async function runMirrorPart(board: Board, signal: AbortSignal): Promise<void> {
   const { config, files, log } = board;
@@ -24,6 +41,6 @@ export async function runMirrorPart(board: Board, signal: AbortSignal): Promise<
   };
   // Every address: the board's own may change, and this part must not restart for it.
   const place = { host: '0.0.0.0', port: MIRROR_PORT, runDir: MIRROR_RUN_DIR, knownFile: knownFileIn(files.data) };
-  const options = { ...place, client, board: config.name, identity, clock: systemClock, log };
+  const options = { ...place, client, board: config.name, identity, launcher: LAUNCHER, clock: systemClock, log };
   await runTogether([servers, { run: async (stop) => runMirror(options, stop) }], signal).finally(() => client.close());
 }

@@ -17,6 +17,11 @@ export interface MirrorPart {
 const ANSWER_MS = 3_600_000;
 const STARTING = { tries: 40, pauseMs: 250 } as const;
 
+/** A file that is there while the volume is open on this board, also between two processes of the part (../mirror/handover.ts). */
+export function handoverFile(runDir: string, volume: string): string {
+  return join(runDir, 'open', volume);
+}
+
 /** Whether the part does not run, or has not heard of the volume. */
 export function isPartAbsent(error: unknown): boolean {
   return /^connect (ENOENT|ECONNREFUSED)|serves no copy/.test(errorText(error));

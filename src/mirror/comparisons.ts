@@ -58,7 +58,7 @@ export class Comparisons {
   async #compare(writer: Writer, signal: AbortSignal): Promise<void> {
     const outcome: { mended: number; failure?: string } = { mended: 0 };
     try {
-      const pairs = writer.pairs();
+      const pairs = writer.others.pairs();
       if (pairs.size === 0) throw new Error('no other copy answers');
       for (const [board, pair] of pairs) {
         const mends = await compare(pair, signal);
@@ -82,7 +82,7 @@ export class Comparisons {
 export function readMender(writer: Writer, tell: Tell): (range: Range) => void {
   const mending = new Set<number>();
   return ({ offset, length }) => {
-    const [[other, pair] = []] = writer.pairs();
+    const [[other, pair] = []] = writer.others.pairs();
     if (other === undefined || pair === undefined) return;
     const boards = { own: writer.identity.board, other };
     for (let at = offset - (offset % PIECE_BYTES); at < offset + length; at += PIECE_BYTES) {

@@ -16,11 +16,11 @@ export class CopyFiles {
   readonly image: string;
   /** For a snapshot's old blocks. */
   readonly snapshot: string;
-  readonly #copy: CopyPlace;
+  readonly place: CopyPlace;
   readonly #dir: string;
 
   constructor(volume: string, copy: CopyPlace) {
-    this.#copy = copy;
+    this.place = copy;
     this.#dir = join(copy.path, '.mirrors', volume);
     this.image = join(this.#dir, 'image');
     this.snapshot = join(this.#dir, 'snapshot');
@@ -28,7 +28,7 @@ export class CopyFiles {
 
   /** Whether the disk on which the copy was placed is mounted where it was, and can be read. */
   async hasDisk(): Promise<boolean> {
-    return (await readFile(join(this.#copy.path, '.disk'), 'utf8').catch(() => '')).trim() === this.#copy.disk;
+    return (await readFile(join(this.place.path, '.disk'), 'utf8').catch(() => '')).trim() === this.place.disk;
   }
 
   /** Undefined when the note, the image or the whole disk is missing or unreadable: such a copy is never used. */
@@ -65,7 +65,7 @@ export class CopyFiles {
 
   /** Makes the image, or makes it larger. All its room is taken now, so that a full disk fails no write later. */
   async allocate(bytes: number): Promise<void> {
-    if (!(await this.hasDisk())) throw new Error(`the disk of ${this.#copy.path} is not mounted`);
+    if (!(await this.hasDisk())) throw new Error(`the disk of ${this.place.path} is not mounted`);
     const size = (await stat(this.image).catch(() => undefined))?.size ?? 0;
     if (size >= bytes) return;
     await mkdir(this.#dir, { recursive: true, mode: 0o700 });
@@ -80,7 +80,7 @@ export class CopyFiles {
 
   /** Takes all the room of a file on this disk. @throws Error that names the cause */
   async reserve(file: string, bytes: number): Promise<void> {
-    const { path } = this.#copy;
+    const { path } = this.place;
     const { code, stderr } = await execAny(['fallocate', '--length', String(bytes), file], { timeoutMs: SLOW_CARD_MS });
     if (code === 0) return;
     const hasTrash = (await readdir(join(path, TRASH.folders)).catch(() => [])).length > 0;

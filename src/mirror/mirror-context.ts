@@ -12,6 +12,8 @@ export interface MirrorContext {
   readonly board: string;
   /** In memory: sockets, mounts, and which pods use them. */
   readonly runDir: string;
+  /** The command that starts a writer's daemon where it outlives this process. */
+  readonly launcher: readonly string[];
   readonly call: CallBoard;
   /** For the time without the API. */
   readonly known: Pick<KnownCopies, 'now'>;

@@ -19,6 +19,7 @@ import type { SeenVolume } from '../client/read-mirror.ts';
 import { pause } from '../process/pause.ts';
 import { PIECE_BYTES } from './block-set.ts';
 import { CopyFiles } from './copy-files.ts';
+import type { LeftSession } from './handover.ts';
 import type { MirrorContext } from './mirror-context.ts';
 import { type RecordStore, Refusal } from './record-store.ts';
 import { type LentCopy, Replica } from './replica.ts';
@@ -131,6 +132,12 @@ export class OwnCopy {
       void watch();
       await writer.resume().finally(() => done.abort());
     });
+  }
+
+  /** Makes an earlier process's session this one's. @throws Error, and the writer has failed then */
+  async carryOn({ process, place, record, identity }: LeftSession, listeners: Listeners): Promise<void> {
+    const files = new CopyFiles(this.#volume, place);
+    await this.#write({ files, record, identity, ...listeners }, async (writer) => writer.carryOn(process));
   }
 
   /** Lends the copy to a writer on another board, in place of any earlier one. @throws Error when it has no right to it */

@@ -32,7 +32,7 @@ export class Repairs {
   async fill(writer: Writer, record: MirrorRecord, onEnd: () => void): Promise<void> {
     const { board: own, clock } = this.#context;
     const signal = AbortSignal.timeout(FILL_MS);
-    const isFilled = (): boolean => record.copies.every(({ board }) => board === own || writer.requires(board));
+    const isFilled = (): boolean => record.copies.every(({ board }) => board === own || writer.others.requires(board));
     while (!isFilled() && writer.failure === undefined && !signal.aborted && this.#failed.size === 0) {
       for (const board of await this.due(record)) this.start(writer, board, onEnd);
       await pause(clock, LOOK_MS, signal);
@@ -54,7 +54,7 @@ export class Repairs {
 
   /** Begins a repair, unless one is under way. */
   start(writer: Writer, board: string, onEnd: () => void): void {
-    if (this.#running.has(board) || writer.requires(board)) return;
+    if (this.#running.has(board) || writer.others.requires(board)) return;
     const repair = this.#repair(writer, board).finally(() => {
       this.#running.delete(board);
       onEnd();
@@ -65,7 +65,7 @@ export class Repairs {
   async #repair(writer: Writer, board: string): Promise<void> {
     const { clock, log } = this.#context;
     try {
-      const bytes = await writer.repair(board);
+      const bytes = await writer.others.repair(board);
       this.#failed.delete(board);
       log.info('a copy is fresh', { volume: this.#volume, board, sentBytes: bytes });
       this.#tell('Normal', 'CopyFresh', `the copy on ${board} is fresh: ${Math.ceil(bytes / 2 ** 20)} MiB were sent`);

@@ -16,11 +16,10 @@ import { untilAborted } from '../process/until-aborted.ts';
 import { listenWhenFree } from '../wire/listen-when-free.ts';
 import { answerAgent, answerBoard } from './answer-calls.ts';
 import { boardCaller, createBoardServer, type MirrorIdentity } from './board-calls.ts';
+import { findLeftSessions } from './handover.ts';
 import { type Known, KnownCopies } from './known-copies.ts';
 import { VolumeKeeper } from './volume-keeper.ts';
-import { clearDaemonFolder } from './volume-mount.ts';
 
-/** What runMirror() works with. */
 export interface MirrorOptions {
   readonly client: ApiClient;
   /** This board's Node. */
@@ -30,6 +29,8 @@ export interface MirrorOptions {
   readonly host: string;
   readonly port: number;
   readonly runDir: string;
+  /** As in MirrorContext; none unless set. */
+  readonly launcher?: readonly string[];
   /** On disk: see KnownCopies. */
   readonly knownFile: string;
   readonly clock: Clock;
@@ -38,9 +39,9 @@ export interface MirrorOptions {
 
 /** Serves this board's copies of mirrored volumes until aborted, and then closes them. */
 export async function runMirror(options: MirrorOptions, signal: AbortSignal): Promise<void> {
-  const { client, board, identity, host, port, runDir, clock, log } = options;
+  const { client, board, identity, host, port, runDir, launcher = [], clock, log } = options;
   await mkdir(join(runDir, 'users'), { recursive: true, mode: 0o700 });
-  await clearDaemonFolder(join(runDir, 'daemons'));
+  const left = await findLeftSessions(runDir);
   await rm(join(runDir, 'socket'), { force: true });
   const informer = createInformer(client, persistentVolumes, { labelSelector: copyLabel(board), clock, log });
   const recorder = createEventRecorder({ client, component: 'mirrored-volumes', host: board, clock, log });
@@ -61,7 +62,7 @@ export async function runMirror(options: MirrorOptions, signal: AbortSignal): Pr
     if (address === undefined) throw new Error(`${other} has no address`);
     return { host: address, port };
   });
-  const context = { client, board, runDir, call, known, recorder, clock, log };
+  const context = { client, board, runDir, launcher, call, known, recorder, clock, log };
 
   const serve = async (stop: AbortSignal): Promise<void> => {
     const keepers = new Map<string, VolumeKeeper>();
@@ -70,12 +71,12 @@ export async function runMirror(options: MirrorOptions, signal: AbortSignal): Pr
       if (!keepers.has(name)) {
         const keeper = new VolumeKeeper(context, name);
         keepers.set(name, keeper);
-        running.push(keeper.run(stop));
+        running.push(keeper.run(left.get(name), stop));
       }
       keepers.get(name)?.ring();
     };
     for (const name of await readdir(join(runDir, 'users'))) if (!name.startsWith('.')) keep(name);
-    for (const name of Object.keys(known.now.copies)) keep(name);
+    for (const name of [...Object.keys(known.now.copies), ...left.keys()]) keep(name);
     informer.onChange((before, now) => keep((now ?? before)?.metadata?.name ?? ''));
     const keeperOf = (name: unknown): VolumeKeeper => {
       const keeper = stop.aborted ? undefined : keepers.get(String(name));

@@ -7,7 +7,7 @@ import { clearDaemonFolder, mountImage, releaseMounts, type VolumeMount } from '
 export interface SnapshotOptions {
   readonly daemon: StorageDaemon;
   readonly mount: VolumeMount;
-  /** In memory, and the same each night: restic then skips the files that have not changed. */
+  /** Its snapshotFolder(). */
   readonly dir: string;
   /** A sparse file beside the image, for the old content of blocks that are written meanwhile. */
   readonly file: string;
@@ -19,6 +19,11 @@ export interface Snapshot {
   readonly folder: string;
   /** @throws Error when the daemon cannot take another one */
   end(): Promise<void>;
+}
+
+/** In memory, and the same each night: restic then skips the files that have not changed. It exists while the snapshot does. */
+export function snapshotFolder(runDir: string, volume: string): string {
+  return join(runDir, 'daemons', `snapshot-${volume}`);
 }
 
 type Step = () => Promise<unknown>;

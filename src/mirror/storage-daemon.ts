@@ -1,30 +1,35 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Range } from './block-set.ts';
+import { type DaemonProcess, startProcess } from './daemon-process.ts';
 import { EXPORT_NAME, NbdClient } from './nbd-client.ts';
 
 const PROGRAM = 'qemu-storage-daemon';
+/** In the words of sh, and of systemd-run. */
+const NOT_INSTALLED = /qemu-storage-daemon: not found|find executable qemu/;
 const SECTOR_BYTES = 512;
 const START_MS = 30_000;
 /** A write under way may have to wait until a lost peer is marked stale. */
 const STOP_MS = 10_000;
+/** Writes wait so long for this part's next process, and for its word with the API. */
+const RESTART_SECONDS = 120;
 
 /** Files of a daemon, in a folder of its own. */
 export function daemonFiles(dir: string): { readonly nbd: string; readonly leg: string; readonly disk: string } {
   return { nbd: join(dir, 'nbd'), leg: join(dir, 'leg'), disk: join(dir, 'disk') };
 }
 
-/** What a daemon serves. */
 export interface DaemonOptions {
   readonly dir: string;
   readonly image: string;
   /**
    * `copy`: the image by NBD, for a writer on another board. `writer`: the file `disk`, whose writes go to the image and to
-   * the socket `leg` and need both; and the image by NBD, read-only, for repairs.
+   * the socket `leg` and need both, and whose flushes go to `leg` alone; and the image by NBD, read-only, for repairs.
    */
   readonly role: 'copy' | 'writer';
+  /** The command that it is started through. */
+  readonly launcher?: readonly string[];
   /** Told of a read that the image's disk has failed. The second leg is asked for those bytes then. */
   readonly onReadError?: (range: Range) => void;
 }
@@ -41,9 +46,8 @@ interface Message {
 export class StorageDaemon {
   /** Settles with the first trouble: an error of the image's disk, or the end of the process. */
   readonly trouble: Promise<{ readonly why: string; readonly isDisk: boolean }>;
-  readonly #child: ChildProcess;
+  readonly #process: DaemonProcess;
   readonly #socket: string;
-  readonly #exited: Promise<number | null>;
   /** The monitor answers commands in their order. */
   readonly #asked: ((answer: Message) => void)[] = [];
   #onExportGone: (() => void) | undefined;
@@ -51,7 +55,8 @@ export class StorageDaemon {
 
   /** @throws Error with the daemon's own words */
   static async start(options: DaemonOptions): Promise<StorageDaemon> {
-    const daemon = new StorageDaemon(options);
+    const argv = [...(options.launcher ?? []), PROGRAM, ...daemonArguments(options)];
+    const daemon = new StorageDaemon(await startProcess(options.dir, argv), options);
     const timer = setTimeout(() => void daemon.kill(), START_MS);
     // The monitor answers once all options are carried out.
     const failure = await daemon.command('qmp_capabilities', {}).catch((error: Error) => error);
@@ -61,21 +66,18 @@ export class StorageDaemon {
     throw failure;
   }
 
-  private constructor(options: DaemonOptions) {
-    const child = spawn(PROGRAM, daemonArguments(options), { stdio: 'pipe' });
+  /** @param process one that start() has started, also in an earlier life of this part */
+  constructor(process: DaemonProcess, options: Pick<DaemonOptions, 'dir' | 'onReadError'>) {
     const trouble = Promise.withResolvers<{ why: string; isDisk: boolean }>();
     let said = '';
-    this.#child = child;
+    this.#process = process;
     this.#socket = daemonFiles(options.dir).nbd;
     this.trouble = trouble.promise;
-    child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-400)));
-    child.on('error', () => (said = 'it is not installed: the playbook installs qemu-utils'));
-    this.#exited = new Promise((resolve) => child.on('close', resolve));
-    void this.#exited.then(() =>
-      trouble.resolve({ why: `${PROGRAM} ended: ${said.trim() || 'killed'}`, isDisk: false }),
-    );
-    child.stdin.on('error', () => undefined);
-    createInterface({ input: child.stdout }).on('line', (line) => {
+    const lastWords = (): string =>
+      NOT_INSTALLED.test(said) ? 'it is not installed: the playbook installs qemu-utils' : said.trim() || 'killed';
+    void process.exited.then(() => trouble.resolve({ why: `${PROGRAM} ended: ${lastWords()}`, isDisk: false }));
+    createInterface({ input: process.output }).on('line', (line) => {
+      if (!line.startsWith('{')) said = `${said}\n${line}`.slice(-400);
       const message = parseMessage(line);
       const { event = '', data = {} } = message;
       if ('return' in message || 'error' in message) this.#asked.shift()?.(message);
@@ -93,7 +95,7 @@ export class StorageDaemon {
   /** Carries out a command of the monitor. @throws Error with the daemon's own words */
   async command(execute: string, given: object): Promise<void> {
     const answer = new Promise<Message>((resolve) => this.#asked.push(resolve));
-    this.#child.stdin?.write(`${JSON.stringify({ execute, arguments: given })}\n`);
+    this.#process.input.write(`${JSON.stringify({ execute, arguments: given })}\n`);
     const { error } = await Promise.race([answer, this.trouble.then(({ why }) => ({ error: { desc: why } }))]);
     if (error !== undefined) throw new Error(error.desc);
   }
@@ -117,16 +119,16 @@ export class StorageDaemon {
 
   /** Lets it finish the requests under way. @returns whether it did, and no request has ever failed */
   async stop(): Promise<boolean> {
-    this.#child.kill('SIGTERM');
+    this.#process.signal('SIGTERM');
     const timer = setTimeout(() => void this.kill(), STOP_MS);
-    const code = await this.#exited.finally(() => clearTimeout(timer));
+    const code = await this.#process.exited.finally(() => clearTimeout(timer));
     return code === 0 && !this.#hasFailedRequest;
   }
 
   /** Settles when the process is gone, and with it every write that it had begun. */
   async kill(): Promise<void> {
-    this.#child.kill('SIGKILL');
-    await this.#exited;
+    this.#process.signal('SIGKILL');
+    await this.#process.exited;
   }
 }
 
@@ -134,7 +136,7 @@ function parseMessage(line: string): Message {
   try {
     return JSON.parse(line) as Message;
   } catch {
-    return {}; // the last line of a daemon that was killed
+    return {}; // an error in words, or the last line of a daemon that was killed
   }
 }
 
@@ -142,7 +144,7 @@ function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
   const files = daemonFiles(dir);
   const option = (name: string, value: object): string[] => [`--${name}`, JSON.stringify(value)];
   // Direct: the page cache has the volume's files already, and a second copy would count against nobody's limit.
-  const file = { driver: 'file', filename: image, cache: { direct: true } };
+  const file = { driver: 'file', filename: image, cache: { direct: true, 'no-flush': role === 'writer' } };
   const exporting = (node: string, writable: boolean): string[] => [
     ...option('nbd-server', { addr: { type: 'unix', path: files.nbd } }),
     ...option('export', { type: 'nbd', id: 'nbd', 'node-name': node, name: EXPORT_NAME, writable }),
@@ -154,6 +156,7 @@ function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
   ];
   if (role === 'copy') return [...common, ...exporting('file', true)];
   const quorum = { children: ['image', 'leg'], 'vote-threshold': 2, 'read-pattern': 'fifo' };
+  const leg = { server: { type: 'unix', path: files.leg }, 'reconnect-delay': RESTART_SECONDS };
   const fuse = { mountpoint: files.disk, writable: true, 'allow-other': 'off' };
   return [
     ...common,
@@ -162,7 +165,7 @@ function daemonArguments({ dir, image, role }: DaemonOptions): string[] {
     ...exporting('reader', false),
     // A snapshot puts its filter between these two (snapshot.ts).
     ...option('blockdev', { driver: 'raw', 'node-name': 'image', file: 'file' }),
-    ...option('blockdev', { driver: 'nbd', 'node-name': 'leg', server: { type: 'unix', path: files.leg } }),
+    ...option('blockdev', { driver: 'nbd', 'node-name': 'leg', ...leg }),
     ...option('blockdev', { driver: 'quorum', 'node-name': 'both', ...quorum }),
     ...option('export', { type: 'fuse', id: 'fuse', 'node-name': 'both', ...fuse }),
   ];

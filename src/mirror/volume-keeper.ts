@@ -10,6 +10,7 @@ import { Doorbell } from '../process/doorbell.ts';
 import { Turns } from '../process/turns.ts';
 import { Comparisons } from './comparisons.ts';
 import { CopyFate, isDone } from './copy-fate.ts';
+import type { LeftSession } from './handover.ts';
 import type { MirrorContext, Tell } from './mirror-context.ts';
 import { type Loan, type Look, OwnCopy } from './own-copy.ts';
 import { RecordStore, Refusal } from './record-store.ts';
@@ -58,9 +59,14 @@ export class VolumeKeeper {
   /** Has the volume looked at soon. */
   readonly ring = (): void => this.#bell.ring();
 
-  /** Follows the record until aborted, and then closes the volume. */
-  async run(signal: AbortSignal): Promise<void> {
+  /** Follows the record until aborted, and then closes the volume. To be called before anything else. */
+  async run(left: LeftSession | undefined, signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#context;
+    await this.#inTurn(async () => {
+      await this.#users.load(left !== undefined);
+      // A failure is the writer's, and is cleared as any other.
+      if (left !== undefined) await this.#copy.carryOn(left, this.#listeners).catch(() => undefined);
+    });
     while (!signal.aborted) {
       const isAtRest = await this.#reconcile().catch((error: unknown) => {
         log.debug('a volume is looked at again', { volume: this.#name, error });
@@ -211,7 +217,7 @@ export class VolumeKeeper {
     }
     if (writer?.identity.resumes !== undefined) return writer;
     if (writer !== undefined) throw new Error('the API is away');
-    return this.#copy.resume({ onFailure: this.ring, tell: this.#tell }).catch((error: unknown) => {
+    return this.#copy.resume(this.#listeners).catch((error: unknown) => {
       throw new Error(`the API is away, and it cannot start without: ${errorText(error)}`, { cause: error });
     });
   }
@@ -227,7 +233,7 @@ export class VolumeKeeper {
   }
 
   async #open(look?: Look): Promise<Writer> {
-    return this.#copy.open(look ?? (await this.#mustLook()), { onFailure: this.ring, tell: this.#tell });
+    return this.#copy.open(look ?? (await this.#mustLook()), this.#listeners);
   }
 
   async #clearFailure(): Promise<void> {
@@ -248,10 +254,12 @@ export class VolumeKeeper {
   }
 
   async #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    return this.#turns.run('', async () => this.#users.load().then(work));
+    return this.#turns.run('', work);
   }
 
   readonly #tell: Tell = (type, reason, message) => {
     if (this.#claim !== undefined) this.#context.recorder.record(this.#claim, type, reason, message);
   };
+
+  readonly #listeners = { onFailure: this.ring, tell: this.#tell };
 }

@@ -1,4 +1,5 @@
-import { access, mkdir, readFile, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { access, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { limitDirtyPages, unlimitDirtyPages } from '../host/dirty-limit.ts';
 import { exec, execAny } from '../host/exec.ts';
@@ -18,6 +19,8 @@ const MOUNT = `device=$(losetup --find --show --direct-io=on $2 "$0"); exec 3<"$
 /** A frozen file system has an empty journal. */
 const MOUNT_OPTIONS = { write: ['', 'errors=remount-ro'], read: ['--read-only', 'ro,noload'] } as const;
 const GROW_UNMOUNTED = 'e2fsck -fp "$0"; [ $? -le 1 ] && resize2fs "$0"';
+/** A file that is there while the volume is mounted, and nobody freezes or unmounts it. */
+const STEADY = 'steady';
 const CAP_SYS_RESOURCE = 1n << 24n;
 
 /**
@@ -62,8 +65,14 @@ export class VolumeMount {
       );
       if (growth !== undefined && isOnline) await exec(['resize2fs', device], SLOW).catch(growth.onFailure);
       await exec(['mkdir', '--parents', '--mode=0777', data], SLOW);
+      await this.#setSteady(true);
     });
     return data;
+  }
+
+  /** In place of mount(), when an earlier process has done that. */
+  noteMounted(): void {
+    this.#isMounted = true;
   }
 
   /** Does `work` while no write is under way and none can begin. */
@@ -72,11 +81,13 @@ export class VolumeMount {
       if (!this.#isMounted) return work();
       // A folder that is not the mount would freeze the file system around it.
       if (!(await readMounts()).some(({ path }) => path === this.#point)) throw new Error('the volume is not mounted');
+      await this.#setSteady(false);
       try {
         await exec(['fsfreeze', '--freeze', this.#point], SLOW);
         return await work();
       } finally {
-        await execAny(['fsfreeze', '--unfreeze', this.#point], SLOW);
+        const { code } = await execAny(['fsfreeze', '--unfreeze', this.#point], SLOW);
+        await this.#setSteady(code === 0);
       }
     });
   }
@@ -85,10 +96,21 @@ export class VolumeMount {
   async unmount(): Promise<void> {
     await this.#turns.run('', async () => {
       if (!this.#isMounted) return;
+      await this.#setSteady(false);
       await exec(['sync', '--file-system', this.#point], SLOW);
       await releaseMounts(this.#point);
     });
   }
+
+  async #setSteady(isSo: boolean): Promise<void> {
+    const file = join(this.#dir, STEADY);
+    await (isSo ? writeFile(file, '') : rm(file, { force: true }));
+  }
+}
+
+/** Whether the volume of this daemon's folder is mounted, and was left with no freeze or unmount under way. */
+export function isSteady(dir: string): boolean {
+  return existsSync(join(dir, STEADY));
 }
 
 /** Mounts the ext4 in a daemon's file. @returns its loop device */

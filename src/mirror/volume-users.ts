@@ -12,9 +12,11 @@ export interface VolumeUser {
   readonly uid: string;
 }
 
+type StoredUser = VolumeUser & { readonly isBroken?: true };
+
 const ANSWER_MS = 10_000;
 
-/** The pods of this board that have one volume mounted. Kept in a file, since their mounts die with this process. */
+/** The pods of this board that have one volume mounted. Kept in a file, for the part's next process. */
 export class VolumeUsers {
   readonly #context: MirrorContext;
   readonly #file: string;
@@ -22,7 +24,6 @@ export class VolumeUsers {
   /** Their mounts are dead, and only new pods get new ones. */
   #broken: readonly VolumeUser[] = [];
   #why = 'the part that serves it was restarted';
-  #isLoaded = false;
 
   constructor(context: MirrorContext, volume: string) {
     this.#context = context;
@@ -33,10 +34,12 @@ export class VolumeUsers {
     return this.#live.length === 0;
   }
 
-  /** Reads the pods that an earlier process has left. To be called before anything else; again does nothing. */
-  async load(): Promise<void> {
-    if (!this.#isLoaded) this.#broken = JSON.parse((await readFileIfThere(this.#file)) ?? '[]') as VolumeUser[];
-    this.#isLoaded = true;
+  /** Reads the pods that an earlier process has left, before anything else. @param isMounted whether their mounts live on */
+  async load(isMounted: boolean): Promise<void> {
+    const stored = JSON.parse((await readFileIfThere(this.#file)) ?? '[]') as StoredUser[];
+    for (const { isBroken, ...user } of stored)
+      if (isMounted && isBroken === undefined) this.#live = [...this.#live, user];
+      else this.#broken = [...this.#broken, user];
   }
 
   async add(user: VolumeUser): Promise<void> {
@@ -67,7 +70,8 @@ export class VolumeUsers {
   }
 
   async #save(): Promise<void> {
-    await writeFileAtomic(this.#file, JSON.stringify([...this.#live, ...this.#broken]));
+    const stored: StoredUser[] = [...this.#live, ...this.#broken.map((user) => ({ ...user, isBroken: true as const }))];
+    await writeFileAtomic(this.#file, JSON.stringify(stored));
   }
 }
 

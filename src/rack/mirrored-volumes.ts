@@ -1,4 +1,5 @@
 import { readlink } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { unlimitDirtyPages } from '../host/dirty-limit.ts';
 import { execAny } from '../host/exec.ts';
 import { readFileIfThere } from '../host/file.ts';
@@ -32,7 +33,7 @@ function isMirrorPart({ argv }: ProcessRow): boolean {
 }
 
 function isStorageDaemon({ argv }: ProcessRow): boolean {
-  return argv[0] === 'qemu-storage-daemon';
+  return basename(argv[0] ?? '') === 'qemu-storage-daemon';
 }
 
 async function pidNamespace(pid: number): Promise<string | undefined> {

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { descendantsOf } from '../../bench/cpu-seconds.ts';
 import { NODE_DISK } from '../../src/api/local-volume.ts';
 import { boardsWith, type MirrorRecord } from '../../src/api/mirror-record.ts';
 import { release, type Verdict } from '../../src/api/mirror-rules.ts';
@@ -55,6 +56,8 @@ export interface LoopbackShelf {
   /** Kills the board's part and its daemons, and forgets its mounts and unflushed writes. */
   pull(board: string): Promise<void>;
   plug(board: string): void;
+  /** Kills the part and the daemons of lent copies, as systemd does, and starts the part again. */
+  restartPart(board: string): Promise<void>;
   /** The process group of the board's part and its daemons. */
   group(board: string): number;
   close(): Promise<void>;
@@ -85,9 +88,9 @@ export function whyNoShelf(): string | false {
 }
 
 /** Runs this program again in a mount namespace of its own, and ends with it; returns at once in that namespace. */
-export function enterOwnMounts(): void {
+export function enterOwnMounts(...moreNamespaces: string[]): void {
   if (process.env['BRAMBLE_OWN_MOUNTS'] !== undefined) return;
-  const argv = ['--mount', process.execPath, ...process.argv.slice(1)];
+  const argv = ['--mount', ...moreNamespaces, process.execPath, ...process.argv.slice(1)];
   const env = { ...process.env, BRAMBLE_OWN_MOUNTS: '1' };
   process.exit(spawnSync('unshare', argv, { stdio: 'inherit', env }).status ?? 1);
 }
@@ -139,6 +142,8 @@ export async function startShelf(
     );
   }
   const running = new Map<string, ChildProcess>();
+  /** Process groups of a board's earlier parts, in which writers' daemons live on. */
+  const earlier = new Map<string, readonly number[]>();
   const ask = async (board: string, op: string, volume: string): Promise<unknown> => {
     const socket = connect(join(dirOf(board), 'run/socket'));
     const request = { op, volume, namespace: 'default', name: 'pod', uid: 'pod' };
@@ -194,11 +199,18 @@ export async function startShelf(
       return pid;
     },
     signal(board, signal) {
-      try {
-        process.kill(-shelf.group(board), signal);
-      } catch (error) {
-        if (signal !== 'SIGKILL') throw error;
-      }
+      for (const group of earlier.get(board) ?? []) signalIfThere(-group, signal);
+      if (signal !== 'SIGKILL') process.kill(-shelf.group(board), signal);
+      else if (running.has(board)) signalIfThere(-shelf.group(board), signal);
+    },
+    async restartPart(board) {
+      const [part, group] = [running.get(board) ?? assert.fail(`${board} is off`), shelf.group(board)];
+      part.kill('SIGSTOP');
+      const others = descendantsOf(group).filter((pid) => !readFileSync(`/proc/${pid}/cmdline`).includes('quorum'));
+      for (const pid of [group, ...others]) signalIfThere(pid, 'SIGKILL');
+      await once(part, 'exit');
+      earlier.set(board, [...(earlier.get(board) ?? []), group]);
+      shelf.plug(board);
     },
     async pull(board) {
       const child = running.get(board);
@@ -206,6 +218,7 @@ export async function startShelf(
       shelf.signal(board, 'SIGKILL');
       if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
       running.delete(board);
+      earlier.delete(board);
       await clearDaemonFolder(join(dirOf(board), 'run'));
       await made.get(board)?.restart();
     },
@@ -223,4 +236,12 @@ export async function startShelf(
   };
   for (const name of names) shelf.plug(name);
   return shelf;
+}
+
+function signalIfThere(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // It has ended.
+  }
 }

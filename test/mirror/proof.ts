@@ -26,6 +26,7 @@ const apps = [
 ] as const;
 const [database] = apps;
 const problems: string[] = [];
+const takeoversMs: number[] = [];
 
 /** Each strikes the boards of PostgreSQL's volume, and returns when all apps should be able to write again. */
 const FAULTS: Readonly<Record<string, (writer: string, peer: string) => Promise<unknown>>> = {
@@ -45,14 +46,18 @@ const FAULTS: Readonly<Record<string, (writer: string, peer: string) => Promise<
     await rack.pull(writer);
     await rack.plug(writer);
   },
-  agents: async (...both) => {
-    const starts = apps.map(({ ledger }) => ledger.starts).join();
-    await Promise.all(both.map(async (board) => rack.exec(board, ['systemctl', 'restart', 'bramble-agent'])));
-    await allGoOn();
-    if (apps.map(({ ledger }) => ledger.starts).join() !== starts) problems.push('a restart of the agents ended a pod');
-  },
-  part: async (writer) => rack.exec(writer, ['systemctl', 'kill', '--signal=KILL', 'bramble-mirror']),
+  agents: async (...both) => keepingPods('a restart of the agents', both, 'restart bramble-agent'),
+  part: async (writer) => keepingPods('a restart of the part', [writer], 'restart bramble-mirror'),
+  'part-crash': async (writer) => keepingPods('a crash of the part', [writer], 'kill --signal=KILL bramble-mirror'),
 };
+
+async function keepingPods(what: string, on: readonly string[], command: string): Promise<void> {
+  const starts = (): string => apps.map(({ ledger }) => ledger.starts).join();
+  const before = starts();
+  await Promise.all(on.map(async (board) => rack.exec(board, ['systemctl', ...command.split(' ')])));
+  await allGoOn();
+  if (starts() !== before) problems.push(`${what} ended a pod`);
+}
 
 async function allGoOn(): Promise<void> {
   await Promise.all(apps.map(async ({ ledger }) => ledger.goesOn()));
@@ -77,6 +82,7 @@ async function round(fault: string): Promise<void> {
   const elapsed = stopwatch();
   await strike(writer, peer);
   const awayMs = await database.ledger.goesOn().then(elapsed);
+  if (fault === 'writer') takeoversMs.push(awayMs);
   await allGoOn();
   await rack.restore();
   for (const { name } of apps) await untilMirrored(rack, name);
@@ -113,6 +119,11 @@ try {
   const faults = values.faults?.split(',') ?? Object.keys(FAULTS);
   for (let index = 0; index < Number(values.rounds ?? faults.length); index += 1)
     await round(faults[index % faults.length] ?? '');
+  takeoversMs.sort((a, b) => a - b);
+  if (takeoversMs.length > 0)
+    console.log(
+      `plug to PostgreSQL's commits, ${takeoversMs.length} times: median ${takeoversMs[takeoversMs.length >> 1]} ms, worst ${takeoversMs.at(-1)} ms`,
+    );
   // One more start, so that the last round's writes are counted too.
   const starts = apps.map(({ ledger }) => ledger.starts);
   await rack.kubectl(['delete', 'pod', ...apps.map(({ name }) => `${name}-0`)]);

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { open, readdir, readFile, symlink } from 'node:fs/promises';
+import { open, readdir, readFile, rename, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MIRROR_RUN_DIR } from '../../src/api/mirror-record.ts';
 import { volumeWith } from '../../src/api/mirror-volume-plan.ts';
@@ -60,6 +60,13 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   shelf.signal('b', 'SIGCONT');
   await shelf.untilFresh(volume, 'a', 'b');
   await writer.goesOn();
+
+  const { writer: session, epoch: beforeRestart } = await shelf.record(volume);
+  await shelf.restartPart('a');
+  await until('the part is back', async () => (await shelf.record(volume)).epoch > beforeRestart, WAIT);
+  await shelf.untilFresh(volume, 'a', 'b');
+  await writer.goesOn();
+  t.same((await shelf.record(volume)).writer, session, 'a mount and its writes outlive a restart of the part');
 
   shelf.signal('a', 'SIGSTOP');
   await shelf.fence(volume);
@@ -165,6 +172,10 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   const claimed = { volume: await shelf.client.get(persistentVolumes, '', volume), isReadOnly: false } as ClaimedVolume;
   folder = await plugin.setupVolume(pod, claimed, WAIT.signal);
   await hasAll(folder, writer, "the kubelet's plugin mounts it for a pod");
+  const socket = join(MIRROR_RUN_DIR, 'socket');
+  await rename(socket, `${socket}.away`);
+  await t.rejects(plugin.teardown(folder, WAIT.signal), /ENOENT/, 'a part that is restarting must hear of an unmount');
+  await rename(`${socket}.away`, socket);
   await plugin.teardown(folder, WAIT.signal);
   await shelf.untilClosed(volume);
 

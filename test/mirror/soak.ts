@@ -31,7 +31,7 @@ const apps = new SoakApps();
 
 async function untilState(board: string, isSo: (state: string | undefined) => boolean): Promise<void> {
   const look = async (): Promise<boolean> => isSo(copyOn(await shelf.record(volume), board)?.state);
-  await until(`the copy on ${board} changes`, look, { ...WAIT, everyMs: 25 });
+  await until(`the copy on ${board} changes`, look, { ...WAIT, everyMs: 80 });
 }
 
 async function untilLost(board: string): Promise<void> {
@@ -87,6 +87,13 @@ const FAULTS: Readonly<Record<string, (writer: string, peer: string) => Promise<
     await apps.kill();
     await shelf.unmount(peer, volume);
     return false;
+  },
+  async "the writer's part"(writer, peer) {
+    const { epoch } = await shelf.record(volume);
+    await shelf.restartPart(writer);
+    await until('the session is carried on', async () => (await shelf.record(volume)).epoch > epoch, WAIT);
+    await untilState(peer, (state) => state === 'fresh');
+    return true;
   },
   async "a peer's disk"(_writer, peer) {
     await shelf.disk(peer).fail();

@@ -6,12 +6,12 @@ import { simulateMirror } from './mirror/simulation.ts';
 const SEEDS_MAX = 20_000;
 
 void t.test('no acknowledged write of a mirrored volume is lost, and no two writers are acknowledged', (t) => {
-  const sums = { opens: 0, takeovers: 0, repairs: 0, settles: 0, resumes: 0, adoptions: 0 };
+  const sums = { opens: 0, takeovers: 0, repairs: 0, settles: 0, resumes: 0, adoptions: 0, restarts: 0 };
   for (let seed = 1; seed <= 1000; seed += 1) {
     const { counts } = simulateMirror(seed);
     for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += counts[name];
   }
-  const least: Record<string, number> = { resumes: 150, adoptions: 30 };
+  const least: Record<string, number> = { resumes: 150, adoptions: 30, restarts: 30 };
   for (const [name, count] of Object.entries(sums)) t.ok(count > (least[name] ?? 300), `${count} ${name}`);
   t.end();
 });

@@ -1,8 +1,9 @@
+import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { errorText } from '../../api/error-text.ts';
-import { MIRROR_PROVISIONER } from '../../api/mirror-record.ts';
+import { MIRROR_PROVISIONER, MIRROR_RUN_DIR } from '../../api/mirror-record.ts';
 import { StatusError } from '../../api/status.ts';
-import { askMirrorPart, callMirrorPart, isPartAbsent } from '../../host/mirror-part.ts';
+import { askMirrorPart, callMirrorPart, handoverFile, isPartAbsent } from '../../host/mirror-part.ts';
 import { bindMount, unmountBelow } from '../../host/mount.ts';
 import { mountOnce, unmountVolume } from './mounted-directory.ts';
 import { volumeDirectory } from './volume-directory.ts';
@@ -42,7 +43,8 @@ export function mirroredVolumePlugin(host: VolumeHost): PersistentPlugin {
       // `pods/<uid>/volumes/<plugin>/<volume>`. The folder goes last: while it is there, this is called again.
       const request = { op: 'unmount', volume: basename(path), uid: basename(resolve(path, '../../..')) };
       const answer = await askMirrorPart(host, request, signal).catch((error: unknown) => {
-        if (!isPartAbsent(error)) throw error; // else the part has nothing open
+        // A part that is restarting must still hear of it.
+        if (!isPartAbsent(error) || existsSync(handoverFile(MIRROR_RUN_DIR, request.volume))) throw error;
       });
       answer?.socket.destroy();
       await unmountVolume(path);

@@ -32,6 +32,19 @@ export function* open(world: World, board: Board): Steps {
   } else board.isBusy = false;
 }
 
+/** The part's next process goes on with the session of a daemon that has outlived it. It knows nothing of the other copies. */
+export function* carryOn(world: World, board: Board, { writer, record }: Session): Steps {
+  const session: Session = { writer, record, peers: new Map(), isWriting: false, isFrozen: true, isSwapping: false };
+  const { rules, slip } = world.makeup;
+  const rule = (seen: SeenRecord): Verdict => rules.carryOn(seen, writer);
+  board.session = session;
+  const hasOthers = boardsWith(world.record, 'fresh').length > 1;
+  if (hasOthers || slip !== 'carries on without a swap when it has the only fresh copy')
+    while (board.session === session && !(yield* swapAsWriter(world, board, session, rule)));
+  if (board.session === session) world.counts.restarts += 1;
+  session.isFrozen = false;
+}
+
 /** A write and its fsync. */
 export function* write(world: World, board: Board): Steps {
   const { session } = board;

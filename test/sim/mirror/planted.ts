@@ -11,6 +11,7 @@ const SLIPS: readonly Slip[] = [
   'says fresh before the last pass',
   'forgets writes that the peer had not flushed',
   'ignores a restore during its swap',
+  'carries on without a swap when it has the only fresh copy',
   'resumes without making the copies identical',
   'resumes without a board that is silent',
 ];
@@ -27,6 +28,9 @@ const WRONG_RULES: Readonly<Record<string, Partial<typeof rules>>> = {
       );
       return rules.open(changed(seen, { copies }), writer, note);
     },
+  },
+  'a restarted part leaves the other copies fresh': {
+    carryOn: (seen, writer) => rules.mark(seen, writer, writer.board, 'fresh'),
   },
   'an unclean stop passes for clean': { release: (seen, writer) => rules.release(seen, writer, 'clean') },
   'a fenced writer may mark copies': {

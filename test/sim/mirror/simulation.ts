@@ -1,7 +1,7 @@
 import { copyOn } from '../../../src/api/mirror-record.ts';
 import * as rules from '../../../src/api/mirror-rules.ts';
 import { Random } from '../raft/random.ts';
-import { close, drop, open, repair, write } from './board-steps.ts';
+import { carryOn, close, drop, open, repair, write } from './board-steps.ts';
 import { adopt, resume } from './resume-steps.ts';
 import { type Board, type Makeup, newCopy, type Steps, World } from './world.ts';
 
@@ -28,6 +28,16 @@ export function simulateMirror(seed: number, makeup: Makeup = { rules }): World 
     board.image = board.flushed |= board.image & random.below(2 ** 30);
     Object.assign(board, { session: undefined, link: undefined, isBusy: false });
   };
+  const restartPart = (board: Board): void => {
+    const { session } = board;
+    running = running.filter((one) => one.board !== board);
+    Object.assign(board, { session: undefined, link: undefined, isBusy: false });
+    if (session !== undefined && !session.isFrozen) {
+      const steps = carryOn(world, board, session);
+      // Its first step comes before all other work of the new process.
+      if (steps.next().done !== true) running.push({ board, steps });
+    }
+  };
   const restore = (): void => {
     Object.assign(world, backup);
     world.revision += 1_000_000_000;
@@ -42,6 +52,7 @@ export function simulateMirror(seed: number, makeup: Makeup = { rules }): World 
     () => (backup = { record: world.record, version: world.version }),
     () => world.oneIn(2) && restore(),
     ...(hasBlackouts ? [() => world.boards.forEach(pullPlug)] : []),
+    ...(seed % 3 === 0 ? [restartPart] : []),
   ];
   const work: readonly ((board: Board) => Steps)[] = [
     (board) => open(world, board),

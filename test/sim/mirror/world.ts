@@ -15,6 +15,7 @@ export type Slip =
   | 'says fresh before the last pass'
   | 'forgets writes that the peer had not flushed'
   | 'ignores a restore during its swap'
+  | 'carries on without a swap when it has the only fresh copy'
   | 'resumes without making the copies identical'
   | 'resumes without a board that is silent';
 
@@ -71,7 +72,7 @@ export class World {
   writes = 0;
   /** Swaps that were sent and given up: the store may still get them. */
   readonly late: { readonly version: number; readonly record: MirrorRecord }[] = [];
-  readonly counts = { opens: 0, takeovers: 0, repairs: 0, settles: 0, resumes: 0, adoptions: 0 };
+  readonly counts = { opens: 0, takeovers: 0, repairs: 0, settles: 0, resumes: 0, adoptions: 0, restarts: 0 };
   #numbers = 0;
 
   constructor(random: Random, makeup: Makeup) {
