@@ -30,17 +30,13 @@ wait
 
 report=$PWD/.rack/conformance
 mkdir -p "$report"
-# A board's own address: the floating one moves when the boards are too busy to hold it, and tests take that for a failure.
-address=$(kubectl --kubeconfig .rack/kubeconfig get nodes -l node-role.kubernetes.io/control-plane \
-  -o jsonpath='{.items[0].status.addresses[?(@.type=="InternalIP")].address}')
-sed "s|server: https://.*:|server: https://${address%% *}:|" .rack/kubeconfig >"$report/kubeconfig"
 node test/fake/registry-process.ts "$dir/layout" 5099 >/dev/null &
 registry=$!
 trap 'kill $registry' EXIT
 status=0
 # Half of a test's time is waiting: more of them run at once than there are cores. Serial ones come last, one by one.
 ginkgo run -procs="${PROCS:-4}" -no-color -timeout="${TIMEOUT:-3h}" -focus="$focus" -skip="${SKIP:-no such test}" "$dir/bin/e2e.test" -- \
-  -kubeconfig="$report/kubeconfig" -kubectl-path="$(command -v kubectl)" -provider=skeleton \
+  -kubeconfig="$PWD/.rack/kubeconfig" -kubectl-path="$(command -v kubectl)" -provider=skeleton \
   -report-dir="$report" -repo-root="$dir/kubernetes" -disable-log-dump ${E2E_FLAGS:-} || status=$?
 node test/conformance/passed.ts "$report/junit_01.xml" || status=1
 exit "$status"
