@@ -199,18 +199,15 @@ export class Http2Connection {
   }
 
   /** Asks the server for a sign of life; without one in time the connection is ended. */
-  async probe(limitMs = this.#limits.connectTimeoutMs + (this.#limits.patienceMs?.() ?? 0)): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(() => {
-        this.destroy(new SilenceError('no sign of life from an idle connection'));
-        resolve();
-      }, limitMs);
-      const done = (): void => {
-        clearTimeout(timer);
-        resolve();
-      };
-      if (!this.isUsable || !this.#session.ping(done)) done();
-    });
+  async probe(
+    limitMs = this.#limits.connectTimeoutMs * this.#factor + (this.#limits.patienceMs?.() ?? 0),
+  ): Promise<void> {
+    const { promise: isAnswered, resolve } = Promise.withResolvers<boolean>();
+    // An answer that has come meanwhile is read first: this process may have had no processor time.
+    const timer = setTimeout(() => setImmediate(() => resolve(false)), limitMs);
+    if (!this.isUsable || !this.#session.ping(() => resolve(true))) resolve(true);
+    if (!(await isAnswered)) this.destroy(new SilenceError('no sign of life from an idle connection'));
+    clearTimeout(timer);
   }
 
   /** Takes no new requests; closes when the open ones have ended. */
@@ -268,6 +265,10 @@ export class Http2Connection {
     return new RequestLostError(`no answer from ${this.server}: ${why}`, isUnprocessed, { cause });
   }
 
+  get #factor(): number {
+    return this.#socket.remoteAddress === '127.0.0.1' ? LOOPBACK_FACTOR : 1;
+  }
+
   #opened(): void {
     this.#openStreams += 1;
     if (this.#openStreams > 1) return;
@@ -287,7 +288,7 @@ export class Http2Connection {
 
   /** Pings while nothing comes in, and ends the connection when the answer stays out. */
   #watchOver(): void {
-    const factor = this.#socket.remoteAddress === '127.0.0.1' ? LOOPBACK_FACTOR : 1;
+    const factor = this.#factor;
     const pingEveryMs = this.#limits.pingEveryMs * factor;
     let bytesSeen = this.#socket.bytesRead;
     let isAsked = false;

@@ -105,6 +105,22 @@ void t.test(
   },
 );
 
+void t.test("an idle connection to the board's own server outlives a stall, but not silence", async (t) => {
+  const server = await serveApi(createFakeApiClient(), pki);
+  const wire = await cable(server);
+  const limits = { connectTimeoutMs: 400, tlsTimeoutMs: 20_000, pingEveryMs: 1_000, pingTimeoutMs: 1_000 };
+  const connection = await Http2Connection.open(wire.url, { ca: pki.ca }, limits);
+  const probed = connection.probe();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 450);
+  await probed;
+  t.ok(connection.isUsable);
+  wire.cut();
+  await connection.probe();
+  t.match(connection.fault, { message: 'no sign of life from an idle connection' });
+  await wire.close();
+  await server.close();
+});
+
 void t.test('a server with a certificate of another authority is not spoken to', async (t) => {
   const server = await serveApi(createFakeApiClient(), await createTestPki());
   const client = clientOf(configOf(server.url));
