@@ -1,5 +1,10 @@
 import { Argument, type Command } from 'commander';
 
+/** A new Mac's zsh has not loaded its completion system. */
+const ZSH_BRIDGE = `type compdef >/dev/null || { autoload -Uz compinit && compinit; }
+autoload -U +X bashcompinit && bashcompinit
+`;
+
 /** Adds `bramble completion`. */
 export function registerCompletionCommand(program: Command): void {
   program
@@ -7,8 +12,7 @@ export function registerCompletionCommand(program: Command): void {
     .addArgument(new Argument('<shell>', 'bash or zsh').choices(['bash', 'zsh']))
     .description('print a script that completes commands and flags: `source <(bramble completion bash)`')
     .action((shell: string) => {
-      const bridge = shell === 'zsh' ? 'autoload -U +X bashcompinit && bashcompinit\n' : '';
-      process.stdout.write(`${bridge}${completionScript(program)}`);
+      process.stdout.write(`${shell === 'zsh' ? ZSH_BRIDGE : ''}${completionScript(program)}`);
     });
 }
 
