@@ -92,13 +92,18 @@ confirm() {
   stop_timer
 }
 
+journal() {
+  journalctl --quiet --no-pager --output=cat --since="@$(cat "$trial/since")" --unit='bramble-*'
+}
+
 undo() {
   use "$(cat "$trial/release")" "$trial/config.yaml"
   {
     cat "$trial/id"
     echo "$1"
-    journalctl --quiet --no-pager --output=cat --since="@$(cat "$trial/since")" --unit='bramble-*' |
-      grep -iE 'error|fail' | grep -v '^bramble-[^ ]*: \|"level":"\?\(warn\|info\|debug\)' | cut -c 1-300 | uniq | tail -n 3
+    journal | grep -iE 'error|fail' | grep -v '^bramble-[^ ]*: \|"level":"\?\(warn\|info\|debug\)' | cut -c 1-300 | uniq | tail -n 3
+    # A part may end without a word.
+    journal | grep '^bramble-[^ ]*: Main process exited' | sort -u | head -n 4
   } >"$home/undone" 2>/dev/null || true
   end_trial
   stop_timer

@@ -34,7 +34,7 @@ const STUB = `#!/bin/sh
 echo "$(basename "$0") $*" >>"$(dirname "$0")/calls"
 case "$(basename "$0") $1" in
 'systemctl show') printf 'ActiveState=active\\nInvocationID=1\\nJob=\\n\\nActiveState=active\\nInvocationID=2\\nJob=\\n' ;;
-journalctl*) printf 'Error: it broke\\n{"level":"warn","msg":"failed once"}\\n' ;;
+journalctl*) printf 'Error: it broke\\n{"level":"warn","msg":"failed once"}\\nbramble-agent.service: Main process exited, status=1\\n' ;;
 esac
 `;
 
