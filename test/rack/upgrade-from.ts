@@ -110,8 +110,7 @@ for (const [leg, checkout, release] of [
   visitors.reset();
   const startMs = performance.now();
   const away = (): string => apps.map((app) => `${app} ${visitors.away(app)}`).join(', ');
-  const none = away();
-  let said = none;
+  let said = away();
   const watch = setInterval(() => {
     if (said !== away()) say(`seconds away so far: ${(said = away())}`);
   }, 1000);
@@ -122,7 +121,9 @@ for (const [leg, checkout, release] of [
   clearInterval(watch);
   const requests = Math.round((performance.now() - startMs) / EVERY_MS);
   say(`${leg}: some ${requests} requests to each app; seconds away: ${away()}`);
-  if (away() !== none) failed.push(leg);
+  // Lookups need another board to stand in, and an agent that takes them back.
+  const excused = leg === 'back' || layout.boards.length === 1 ? 'inner' : undefined;
+  if (apps.some((app) => app !== excused && visitors.away(app) > 0)) failed.push(leg);
   assert.equal(await stored(), before);
   say('objects, pods and containers are the same');
 }

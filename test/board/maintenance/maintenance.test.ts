@@ -67,7 +67,12 @@ void t.test('a trial is undone by its timer or by the next start, and stays once
     const { release: runs, trial, undone, previous } = await admin.state();
     t.same(
       [runs.folder, trial, previous, undone],
-      [FIRST, undefined, undefined, { id, why, errors: ['Error: it broke', 'bramble-agent.service: Main process exited, status=1'] }],
+      [
+        FIRST,
+        undefined,
+        undefined,
+        { id, why, errors: ['Error: it broke', 'bramble-agent.service: Main process exited, status=1'] },
+      ],
     );
     t.same([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], [before, 0o600]);
     await t.rejects(admin.confirm(id, true), /the trial has ended/);
