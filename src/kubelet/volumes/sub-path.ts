@@ -77,16 +77,27 @@ async function openBelow(base: string, subPath: string): Promise<FileHandle> {
 async function enter(from: FileHandle, part: string, newMode?: number): Promise<FileHandle> {
   try {
     const name = join(nameOf(from), part);
-    if (newMode !== undefined) await mkdir(name);
+    const isMade = newMode !== undefined && (await makeFolder(name));
     const place = await open(name, O_PATH | constants.O_NOFOLLOW);
     if ((await place.stat()).isSymbolicLink()) {
       await place.close();
       throw leadsOut(part);
     }
-    if (newMode !== undefined) await chmod(nameOf(place), newMode);
+    if (isMade) await chmod(nameOf(place), newMode);
     return place;
   } finally {
     await from.close();
+  }
+}
+
+/** @returns false when the name is taken, as by a link that leads nowhere */
+async function makeFolder(path: string): Promise<boolean> {
+  try {
+    await mkdir(path);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw error;
   }
 }
 

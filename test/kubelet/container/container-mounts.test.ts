@@ -60,6 +60,8 @@ void t.test('containerMounts() makes subPaths, and lets none lead out of its vol
   await t.rejects(mountsOf({ subPath: '/x' }), /must not be an absolute path/);
   await t.rejects(mountsOf({ subPath: 'escape/passwd' }), /leads outside of its volume/);
   await t.rejects(mountsOf({ subPath: 'escape/new' }), /leads outside of its volume/);
+  await symlink(join(volume, '../absent'), join(volume, 'dangling'));
+  await t.rejects(mountsOf({ subPath: 'dangling' }), /subPath .* leads outside of its volume/);
 });
 
 void t.test('a link that takes the place of a subPath before the runtime looks leads nowhere', skip, async (t) => {
