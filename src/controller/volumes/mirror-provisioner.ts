@@ -96,15 +96,16 @@ export const createMirrorProvisioner: CreateController = (context) => {
       else tell(claim, 'Warning', 'VolumeResizeFailed', `node "${full.board}" has not enough free storage`);
       return full === undefined;
     }
-    const { conditions: before = [], capacity: has } = claim.status;
+    const { conditions: before = [], capacity: has, allocatedResources: given } = claim.status;
     if (compareQuantity(has?.['storage'] ?? 0, sizeOf(volume)) >= 0) return true;
     const isDone = record.bytes >= parseUnits(sizeOf(volume));
     const others = before.filter(({ type }) => type !== RESIZE_PENDING);
-    if (!isDone && others.length < before.length) return true;
+    if (!isDone && others.length < before.length && given?.['storage'] === sizeOf(volume)) return true;
+    const sized = { ...claim.status, allocatedResources: { storage: sizeOf(volume) } };
     const message = 'Waiting for user to (re-)start a pod to finish file system resize of volume on node.';
     const status = isDone
-      ? { ...claim.status, conditions: others, capacity: { storage: sizeOf(volume) } }
-      : { ...claim.status, conditions: [...others, { type: RESIZE_PENDING, status: 'True', message }] };
+      ? { ...sized, conditions: others, capacity: { storage: sizeOf(volume) } }
+      : { ...sized, conditions: [...others, { type: RESIZE_PENDING, status: 'True', message }] };
     await client.update(persistentVolumeClaims, { ...claim, status }, { subresource: 'status', signal });
     if (!isDone)
       tell(claim, 'Normal', 'FileSystemResizeRequired', 'the volume grows when all its pods have been stopped');

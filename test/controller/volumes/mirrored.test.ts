@@ -230,6 +230,7 @@ void t.test('a claim grows where both boards have room, and says so once its fil
     return [capacity?.['storage'], ...conditions.map(({ type }) => type)];
   };
   t.same(await status(), ['1Gi', 'FileSystemResizePending']);
+  t.same((await claim()).status?.allocatedResources, { storage: '2Gi' });
   const volume = await shelf.client.get(persistentVolumes, '', 'v');
   await shelf.client.update(persistentVolumes, withRecord(volume, { ...record, bytes: 2 ** 31 }));
   await shelf.settle();
