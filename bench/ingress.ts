@@ -21,6 +21,7 @@ import {
   type GatewayRoute,
   type Rule,
 } from '../src/ingress/gateway/gateway-objects.ts';
+import { COLUMNS } from '../src/ingress/haproxy/route-metrics.ts';
 import { until } from '../test/controller/real-cluster.ts';
 import { BOARD_ADDRESS as address, startOneBoard } from '../test/gateway-conformance/one-board.ts';
 import { GATEWAY_CLASS } from '../test/gateway-conformance/suite.ts';
@@ -34,7 +35,7 @@ if (Object.keys(networkInterfaces()).length > 0)
 
 const [seconds = 5, changes = 20] = process.argv.slice(2).map(Number);
 const [ROUTES, ROUNDS] = [500, 3];
-const PORTS = { page: 8001, socket: 8002, bare: 8003 };
+const PORTS = { page: 8001, socket: 8002, bare: 8003, dutiful: 8004 };
 const { cluster, rig, end } = await startOneBoard('3.0');
 const { admin } = cluster;
 const named = (name: string): { namespace: string; name: string } => ({ namespace: 'default', name });
@@ -106,10 +107,28 @@ await admin.create(endpointSlices, {
   endpoints: [{ addresses: [address] }],
   ports,
 });
-const stopBare = await startBare(PORTS.bare, `server s ${service.spec?.clusterIP}:${PORTS.page}`);
-const barePid =
-  childrenOf(process.pid).find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`${PORTS.bare}.cfg`)) ??
-  0;
+const server = `server s ${service.spec?.clusterIP}:${PORTS.page}`;
+/** The duties of an Ingress apart from routing, as one would write them by hand. */
+const DUTIES = [
+  ...[
+    'Forwarded-For %ci',
+    'Real-IP %ci',
+    'Forwarded-Host %[req.hdr(host)]',
+    'Forwarded-Port 80',
+    'Forwarded-Proto http',
+    'Forwarded-Scheme http',
+  ].map((header) => `http-request set-header X-${header}`),
+  `stick-table type string size 10k store ${COLUMNS}`,
+  'http-request track-sc0 req.hdr(host)',
+  'option httplog',
+  'log ring@access local0',
+  'ring access',
+  'size 524288',
+];
+const stopBare = await startBare(PORTS.bare, server);
+const stopDutiful = await startBare(PORTS.dutiful, [server, ...DUTIES].join('\n'));
+const pidAt = (port: number): number =>
+  childrenOf(process.pid).find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`${port}.cfg`)) ?? 0;
 const listeners = [
   { name: 'http', port: 80, protocol: 'HTTP' },
   { name: 'https', port: 443, protocol: 'HTTPS', tls: { options: { 'bramble.local/certificate': 'home' } } },
@@ -136,16 +155,24 @@ const engine = { address, port: Number(own?.spec?.ports?.[0]?.targetPort) };
 const tlsPort = Number(own?.spec?.ports?.[1]?.targetPort);
 const workers = (): number[] => childrenOf(rig.masterPid);
 
-const rounds = [];
+const rounds: Record<'bare' | 'dutiful' | 'ours', Awaited<ReturnType<typeof load>>>[] = [];
 for (let i = 0; i < ROUNDS; i += 1)
-  rounds.push([await load(PORTS.bare, barePid), await load(engine.port, workers().at(-1) ?? 0)] as const);
+  rounds.push({
+    bare: await load(PORTS.bare, pidAt(PORTS.bare)),
+    dutiful: await load(PORTS.dutiful, pidAt(PORTS.dutiful)),
+    ours: await load(engine.port, workers().at(-1) ?? 0),
+  });
 for (const [key, title] of [
   ['rate', 'requests a second'],
   ['p99Ms', 'p99, ms'],
   ['cpuUs', "HAProxy's processor time a request, µs"],
 ] as const) {
-  const [bare, ours] = [median(rounds.map(([one]) => one[key])), median(rounds.map(([, one]) => one[key]))];
-  console.log(`${title}: bare ${bare.toFixed(1)}, Bramble ${ours.toFixed(1)} (${(ours / bare).toFixed(2)} x)`);
+  const of = (side: 'bare' | 'dutiful' | 'ours'): number => median(rounds.map((round) => round[side][key]));
+  const beside = (side: 'bare' | 'dutiful'): string =>
+    `${of(side).toFixed(1)} (Bramble: ${(of('ours') / of(side)).toFixed(2)} x)`;
+  console.log(
+    `${title}: Bramble ${of('ours').toFixed(1)}; bare ${beside('bare')}; bare with headers, log and counters ${beside('dutiful')}`,
+  );
 }
 
 const header = (name: string, value: string): Rule => ({
@@ -213,4 +240,4 @@ for (const [sort, ruleOf] of Object.entries(SORTS)) {
 for (const socket of sockets) socket.terminate();
 agent.destroy();
 app.close();
-await Promise.all([stopPage(), stopBare(), end()]);
+await Promise.all([stopPage(), stopBare(), stopDutiful(), end()]);

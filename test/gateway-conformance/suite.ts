@@ -28,7 +28,8 @@ export async function runSuite({ folder, kubeconfig, spareAddress, flags }: Suit
     'test.run': '^TestConformance$',
     'test.v': true,
     'test.timeout': '1h',
-    'test.parallel': 8,
+    // ListenerSetReferenceGrant grants what two other tests expect to be refused, so they cannot run side by side.
+    'disable-parallel-tests': true,
     'gateway-class': GATEWAY_CLASS.metadata.name,
     'conformance-profiles': ['HTTP', 'GRPC', 'TLS', 'TCP', 'UDP'].map((name) => `GATEWAY-${name}`).join(),
     'usable-address': spareAddress,
