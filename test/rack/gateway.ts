@@ -14,9 +14,10 @@ import { BUSYBOX_IMAGE } from '../../src/rack/rack-images.ts';
 import { FakeAcmeAuthority } from '../fake/acme-authority.ts';
 import { type Answer, ask, type Question } from '../ingress/rig/ask.ts';
 import { until } from './harness.ts';
-import { apply, bramble, create, field, IN_HOME, rack, WAIT } from './network-stage.ts';
+import { applied, apply, bramble, create, field, IN_HOME, rack, WAIT } from './network-stage.ts';
 
 const { hostAddress } = rack.layout;
+const settings = await applied();
 const PUBLIC = 'photos.example.org';
 const PAGES = String.raw`mkdir -p /www/cgi-bin; cd /www; printf photos >index.html
 printf '%s\n' '#!/bin/sh' 'printf "\r\n%s" "$HTTP_REMOTE_USER"' >cgi-bin/who
@@ -102,7 +103,8 @@ try {
   assert.deepEqual([status, headers.location], [302, 'https://login.local/?rd=https://private.local%2Fcgi-bin%2Fwho']);
 
   await apply({
-    acmeEmail: 'ada@example.org',
+    ...settings,
+acmeEmail: 'ada@example.org',
     acmeDirectory: authority.url('/directory'),
     acmeAuthority: authority.root,
   });
@@ -125,4 +127,4 @@ try {
   authority.stop();
 }
 await rack.kubectl(['delete', 'namespace/home', 'gatewayclass/bramble']);
-await apply({});
+await apply(settings);

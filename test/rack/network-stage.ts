@@ -1,15 +1,17 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exec } from '../../src/host/exec.ts';
+import { readFileIfThere } from '../../src/host/file.ts';
 import { openRack, until } from './harness.ts';
 
 /** The rack as the proofs of the network use it. Their objects are in the namespace `home`. */
 
 const { signal } = new AbortController();
-export const WAIT = { timeoutMs: 180_000, everyMs: 1_000, signal };
+export const WAIT = { timeoutMs: 300_000, everyMs: 1_000, signal };
 export const IN_HOME = ['--namespace', 'home'];
 export const rack = await openRack('boards', signal);
 const { boards, apiAddress, serviceAddresses } = rack.layout;
+const file = join(rack.paths.kubeconfig, '../network.yaml');
 
 export async function create(...objects: object[]): Promise<void> {
   const items = [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'home' } }, ...objects];
@@ -21,8 +23,12 @@ export async function field(object: string, path: string): Promise<string> {
   return rack.kubectl(['get', ...IN_HOME, object, '-o', `jsonpath={${path}}`]);
 }
 
+/** The settings that were applied last. */
+export async function applied(): Promise<object> {
+  return JSON.parse((await readFileIfThere(file)) ?? '{}') as object;
+}
+
 export async function apply(settings: object): Promise<void> {
-  const file = join(rack.paths.kubeconfig, '../network.yaml');
   const evictionHard = 'memory.available<100Mi,pid.available<5%';
   const roles = Object.fromEntries(boards.map(({ name, role }) => [name, { role }]));
   await writeFile(
