@@ -66,7 +66,7 @@ await create(
 );
 const manual = await readFile(new URL('../../docs/gateway.md', import.meta.url), 'utf8');
 const example = /<<END\n(.*?)\nEND/s.exec(manual)?.[1] ?? '';
-await rack.kubectl(['apply', ...IN_HOME, '-f', '-'], example);
+await until('the example is taken', async () => rack.kubectl(['apply', ...IN_HOME, '-f', '-'], example), WAIT);
 const address = await until(
   'an address',
   async () => (await field('gateway/door', '.status.addresses[0].value')) || undefined,
