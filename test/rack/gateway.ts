@@ -104,7 +104,7 @@ try {
 
   await apply({
     ...settings,
-acmeEmail: 'ada@example.org',
+    acmeEmail: 'ada@example.org',
     acmeDirectory: authority.url('/directory'),
     acmeAuthority: authority.root,
   });
