@@ -10,8 +10,8 @@ import { listIn, NAMESPACE, template } from './household.ts';
 
 const OWN = `${NAMESPACE}-far`;
 const PASSWORD = 'ada:word';
-/** Boards pull ahead two to four minutes after a pod was made. */
-const AHEAD_SECONDS = 300;
+/** Boards pull ahead two to four minutes after a pod was made, and try again a minute later. */
+const AHEAD_SECONDS = 360;
 const READY_SECONDS = 30;
 
 /** An app with a private `latest` image. */

@@ -19,8 +19,9 @@ interface PullAheadOptions {
 const LOOK_MS = 60_000;
 /** Well below the share at which unused images are removed: the two must not undo each other. */
 const USED_SHARE_MAX = 0.7;
-/** Registries count pulls, failed ones too. */
-const RETRY_MS = 10 * 60_000;
+/** Soon at first, since the board that has the image may only have been slow. Then seldom: registries count failed pulls too. */
+const RETRY_MS = 30_000;
+const RETRY_FACTOR = 5;
 const RETRY_MAX_MS = 24 * 3_600_000;
 
 /** Pulls the images of pods that would move to this board, one at a time and while there is room, until aborted. */
@@ -38,7 +39,7 @@ export async function runPullAhead(options: PullAheadOptions, signal: AbortSigna
         // Counted whatever comes of it: an image that is pulled and removed again is not fetched each minute.
         tried.set(reference, {
           count: count + 1,
-          againMs: clock.monotonicMs() + backoffMs(count + 1, RETRY_MS, RETRY_MAX_MS),
+          againMs: clock.monotonicMs() + backoffMs(count + 1, RETRY_MS, RETRY_MAX_MS, RETRY_FACTOR),
         });
         // Without credentials: a private image comes from the board that runs it.
         const pull = async (stop: AbortSignal): Promise<string> => images.pull(reference, undefined, undefined, stop);

@@ -98,8 +98,10 @@ void t.test('a board pulls ahead what it lacks, while it has room, and spares a 
   await clock.advance(300_000);
   t.same(images.pulls, []);
   usedShare = 0.5;
-  await clock.advance(3_600_000);
-  t.same(images.pulls, ['broken', 'new', 'broken', 'broken']);
+  await clock.advance(120_000);
+  t.same(images.pulls, ['broken', 'new', 'broken']);
+  await clock.advance(3_480_000);
+  t.same(images.pulls, ['broken', 'new', 'broken', 'broken', 'broken']);
   stop.abort();
   await running;
 });
