@@ -1,5 +1,5 @@
 import { Http2Connection } from '../client/http2-connection.ts';
-import { probeTcp } from '../wire/tcp-probe.ts';
+import { probeOverLoss } from '../wire/lossy-probe.ts';
 
 /** Whether somebody serves at an address. */
 export interface ServedProbe {
@@ -48,7 +48,7 @@ export class ApiProbe implements ServedProbe {
       this.#openAfterMs = performance.now() + BUSY_MS;
     }
     const { address, port } = this.#options;
-    const isServed = (await probeTcp(address, port, limitMs)) === 'answers';
+    const isServed = (await probeOverLoss(address, port, limitMs)) === 'answers';
     if (isServed) this.#keep();
     return isServed;
   }

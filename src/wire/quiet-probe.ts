@@ -1,5 +1,6 @@
 import type { Clock } from '../process/clock.ts';
-import { probeTcp, type ProbeResult } from './tcp-probe.ts';
+import { probeOverLoss } from './lossy-probe.ts';
+import type { probeTcp, ProbeResult } from './tcp-probe.ts';
 
 /** The port of tcpmux (RFC 1078), which nothing has served for decades. */
 const CLOSED_PORT = 1;
@@ -20,7 +21,10 @@ interface Known {
  * Makes a probe for hosts that are asked all the time. Between two answers of the real port it knocks at a closed one: the
  * kernel refuses that without waking any program, which proves as well that the host lives.
  */
-export function createQuietProbe(clock: Pick<Clock, 'monotonicMs'>, probe = probeTcp): typeof probeTcp {
+export function createQuietProbe(
+  clock: Pick<Clock, 'monotonicMs'>,
+  probe: typeof probeTcp = probeOverLoss,
+): typeof probeTcp {
   const hosts = new Map<string, Known>();
 
   function noteAnswer(key: string, address: string, timeoutMs: number): void {
