@@ -1,10 +1,10 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: '2026-12-26T05:59:36Z'
+date: "2026-12-26T05:59:36Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.6.3
 implementation:
   contact:
-    - none
+  - none
   organization: bramble
   project: bramble
   url: https://bramble.example
@@ -12,182 +12,182 @@ implementation:
 kind: ConformanceReport
 mode: default
 profiles:
-  - core:
-      failedTests:
-        - GatewaySecretInvalidReferenceGrant
-        - GatewaySecretMissingReferenceGrant
-      result: failure
-      statistics:
-        Failed: 2
-        Passed: 34
-        Skipped: 0
-    extended:
-      result: success
-      statistics:
-        Failed: 0
-        Passed: 51
-        Skipped: 0
-      supportedFeatures:
-        - BackendTLSPolicy
-        - GatewayAddressEmpty
-        - GatewayBackendClientCertificate
-        - GatewayFrontendClientCertificateValidation
-        - GatewayFrontendClientCertificateValidationInsecureFallback
-        - GatewayHTTPListenerIsolation
-        - GatewayHTTPSListenerDetectMisdirectedRequests
-        - GatewayPort8080
-        - GatewayStaticAddresses
-        - HTTPRoute303RedirectStatusCode
-        - HTTPRoute307RedirectStatusCode
-        - HTTPRoute308RedirectStatusCode
-        - HTTPRouteBackendProtocolH2C
-        - HTTPRouteBackendProtocolWebSocket
-        - HTTPRouteBackendRequestHeaderModification
-        - HTTPRouteBackendTimeout
-        - HTTPRouteCORS
-        - HTTPRouteDestinationPortMatching
-        - HTTPRouteHostRewrite
-        - HTTPRouteMethodMatching
-        - HTTPRouteNamedRouteRule
-        - HTTPRouteParentRefPort
-        - HTTPRoutePathRedirect
-        - HTTPRoutePathRewrite
-        - HTTPRoutePortRedirect
-        - HTTPRouteQueryParamMatching
-        - HTTPRouteRequestTimeout
-        - HTTPRouteResponseHeaderModification
-        - HTTPRouteSchemeRedirect
-        - ListenerSet
-      unsupportedFeatures:
-        - BackendTLSPolicySANValidation
-        - GatewayInfrastructure
-        - HTTPRouteRequestMirror
-        - HTTPRouteRequestMultipleMirrors
-        - HTTPRouteRequestPercentageMirror
-        - HTTPRouteRetry
-        - HTTPRouteRetryBackendTimeout
-        - HTTPRouteRetryConnectionError
-    name: GATEWAY-HTTP
-    summary: Core tests failed with 2 test failures. Extended tests succeeded.
-  - core:
-      failedTests:
-        - GatewaySecretInvalidReferenceGrant
-        - GatewaySecretMissingReferenceGrant
-      result: failure
-      statistics:
-        Failed: 2
-        Passed: 12
-        Skipped: 0
-    extended:
-      result: success
-      statistics:
-        Failed: 0
-        Passed: 9
-        Skipped: 0
-      supportedFeatures:
-        - GatewayAddressEmpty
-        - GatewayBackendClientCertificate
-        - GatewayFrontendClientCertificateValidation
-        - GatewayFrontendClientCertificateValidationInsecureFallback
-        - GatewayHTTPListenerIsolation
-        - GatewayHTTPSListenerDetectMisdirectedRequests
-        - GatewayPort8080
-        - GatewayStaticAddresses
-        - ListenerSet
-      unsupportedFeatures:
-        - GatewayInfrastructure
-    name: GATEWAY-GRPC
-    summary: Core tests failed with 2 test failures. Extended tests succeeded.
-  - core:
-      failedTests:
-        - GatewaySecretInvalidReferenceGrant
-        - GatewaySecretMissingReferenceGrant
-      result: failure
-      statistics:
-        Failed: 2
-        Passed: 16
-        Skipped: 0
-    extended:
-      result: success
-      statistics:
-        Failed: 0
-        Passed: 9
-        Skipped: 0
-      supportedFeatures:
-        - GatewayAddressEmpty
-        - GatewayBackendClientCertificate
-        - GatewayFrontendClientCertificateValidation
-        - GatewayFrontendClientCertificateValidationInsecureFallback
-        - GatewayHTTPListenerIsolation
-        - GatewayHTTPSListenerDetectMisdirectedRequests
-        - GatewayPort8080
-        - GatewayStaticAddresses
-        - ListenerSet
-        - TCPRoute
-      unsupportedFeatures:
-        - GatewayInfrastructure
-    name: GATEWAY-TCP
-    summary: Core tests failed with 2 test failures. Extended tests succeeded.
-  - core:
-      failedTests:
-        - GatewaySecretInvalidReferenceGrant
-        - GatewaySecretMissingReferenceGrant
-      result: failure
-      statistics:
-        Failed: 2
-        Passed: 17
-        Skipped: 0
-    extended:
-      result: success
-      statistics:
-        Failed: 0
-        Passed: 14
-        Skipped: 0
-      supportedFeatures:
-        - GatewayAddressEmpty
-        - GatewayBackendClientCertificate
-        - GatewayFrontendClientCertificateValidation
-        - GatewayFrontendClientCertificateValidationInsecureFallback
-        - GatewayHTTPListenerIsolation
-        - GatewayHTTPSListenerDetectMisdirectedRequests
-        - GatewayPort8080
-        - GatewayStaticAddresses
-        - ListenerSet
-        - TLSRouteModeMixed
-        - TLSRouteModeTerminate
-      unsupportedFeatures:
-        - GatewayInfrastructure
-    name: GATEWAY-TLS
-    summary: Core tests failed with 2 test failures. Extended tests succeeded.
-  - core:
-      failedTests:
-        - GatewaySecretInvalidReferenceGrant
-        - GatewaySecretMissingReferenceGrant
-      result: failure
-      skippedTests:
-        - UDPRoute
-      statistics:
-        Failed: 2
-        Passed: 16
-        Skipped: 1
-    extended:
-      result: success
-      statistics:
-        Failed: 0
-        Passed: 9
-        Skipped: 0
-      supportedFeatures:
-        - GatewayAddressEmpty
-        - GatewayBackendClientCertificate
-        - GatewayFrontendClientCertificateValidation
-        - GatewayFrontendClientCertificateValidationInsecureFallback
-        - GatewayHTTPListenerIsolation
-        - GatewayHTTPSListenerDetectMisdirectedRequests
-        - GatewayPort8080
-        - GatewayStaticAddresses
-        - ListenerSet
-        - UDPRoute
-      unsupportedFeatures:
-        - GatewayInfrastructure
-    name: GATEWAY-UDP
-    summary: Core tests failed with 2 test failures. Extended tests succeeded.
+- core:
+    failedTests:
+    - GatewaySecretInvalidReferenceGrant
+    - GatewaySecretMissingReferenceGrant
+    result: failure
+    statistics:
+      Failed: 2
+      Passed: 34
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 51
+      Skipped: 0
+    supportedFeatures:
+    - BackendTLSPolicy
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - HTTPRoute303RedirectStatusCode
+    - HTTPRoute307RedirectStatusCode
+    - HTTPRoute308RedirectStatusCode
+    - HTTPRouteBackendProtocolH2C
+    - HTTPRouteBackendProtocolWebSocket
+    - HTTPRouteBackendRequestHeaderModification
+    - HTTPRouteBackendTimeout
+    - HTTPRouteCORS
+    - HTTPRouteDestinationPortMatching
+    - HTTPRouteHostRewrite
+    - HTTPRouteMethodMatching
+    - HTTPRouteNamedRouteRule
+    - HTTPRouteParentRefPort
+    - HTTPRoutePathRedirect
+    - HTTPRoutePathRewrite
+    - HTTPRoutePortRedirect
+    - HTTPRouteQueryParamMatching
+    - HTTPRouteRequestTimeout
+    - HTTPRouteResponseHeaderModification
+    - HTTPRouteSchemeRedirect
+    - ListenerSet
+    unsupportedFeatures:
+    - BackendTLSPolicySANValidation
+    - GatewayInfrastructure
+    - HTTPRouteRequestMirror
+    - HTTPRouteRequestMultipleMirrors
+    - HTTPRouteRequestPercentageMirror
+    - HTTPRouteRetry
+    - HTTPRouteRetryBackendTimeout
+    - HTTPRouteRetryConnectionError
+  name: GATEWAY-HTTP
+  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+- core:
+    failedTests:
+    - GatewaySecretInvalidReferenceGrant
+    - GatewaySecretMissingReferenceGrant
+    result: failure
+    statistics:
+      Failed: 2
+      Passed: 12
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 9
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-GRPC
+  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+- core:
+    failedTests:
+    - GatewaySecretInvalidReferenceGrant
+    - GatewaySecretMissingReferenceGrant
+    result: failure
+    statistics:
+      Failed: 2
+      Passed: 16
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 9
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    - TCPRoute
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-TCP
+  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+- core:
+    failedTests:
+    - GatewaySecretInvalidReferenceGrant
+    - GatewaySecretMissingReferenceGrant
+    result: failure
+    statistics:
+      Failed: 2
+      Passed: 17
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 14
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    - TLSRouteModeMixed
+    - TLSRouteModeTerminate
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-TLS
+  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+- core:
+    failedTests:
+    - GatewaySecretInvalidReferenceGrant
+    - GatewaySecretMissingReferenceGrant
+    result: failure
+    skippedTests:
+    - UDPRoute
+    statistics:
+      Failed: 2
+      Passed: 16
+      Skipped: 1
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 9
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    - UDPRoute
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-UDP
+  summary: Core tests failed with 2 test failures. Extended tests succeeded.
