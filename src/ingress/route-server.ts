@@ -152,7 +152,6 @@ export class RouteServer {
     const { settings } = this.#caches;
     const acme = readAcmeSettings(settings);
     const wanted = acme === undefined ? [] : wantedCertificates(plan);
-    this.#keeper.want(wanted, acme);
     const thumbprint = wanted.length === 0 ? undefined : await this.#keeper.thumbprint(signal);
     const trustedProxies = readSources(clusterSetting(settings, 'trustedProxies').join()).ranges;
     const ipv6Address = nodeIpv6(this.#caches.nodes.lister.get('', this.#options.nodeName));
@@ -162,14 +161,14 @@ export class RouteServer {
       signal,
     );
     const text = JSON.stringify([...files]);
-    if (text === this.#served) return problems;
-    await engine.apply(
-      files,
-      plan.routes.length > 0 || plan.frontends.some(({ streams }) => streams !== undefined),
-      signal,
-    );
-    this.#served = text;
-    log.info('serving routes', { routes: plan.routes.length, refused: problems.length });
+    if (text !== this.#served) {
+      const isKept = plan.routes.length > 0 || plan.frontends.some(({ streams }) => streams !== undefined);
+      await engine.apply(files, isKept, signal);
+      this.#served = text;
+      log.info('serving routes', { routes: plan.routes.length, refused: problems.length });
+    }
+    // Only now: an authority that asked before the engine had the challenge's page would count a failure.
+    this.#keeper.want(wanted, acme);
     return problems;
   }
 
