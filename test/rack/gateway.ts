@@ -126,5 +126,5 @@ try {
 } finally {
   authority.stop();
 }
-await rack.kubectl(['delete', 'namespace/home', 'gatewayclass/bramble']);
+await rack.kubectl(['delete', 'namespace/home', 'gatewayclass/bramble', '--wait=false']);
 await apply(settings);
