@@ -106,7 +106,8 @@ const SCENES: Readonly<Record<string, () => Promise<void>>> = {
     await rack.kubectl(['delete', 'service', 'bramble-ingress', '--namespace', 'kube-system', '--ignore-not-found']);
     for (const { name } of boards) await rack.exec(name, ['ip', 'address', 'flush', 'to', 'fd77::/64']);
     await apply({});
-    assert.equal(await rack.exec('w1', ['nft', 'list', 'tables', 'ip6']), '');
+    // The CNI plugin behind `hostPort` leaves a table of its own.
+    assert.doesNotMatch(await rack.exec('w1', ['nft', 'list', 'tables', 'ip6']), /bramble/);
   },
 };
 
