@@ -13,14 +13,16 @@ export async function probeOverLoss(
   probe = probeTcp,
 ): Promise<ProbeResult> {
   const { promise, resolve } = Promise.withResolvers<ProbeResult>();
+  const knockAgain = async (): Promise<void> => {
+    const result = await probe(address, port, timeoutMs);
+    if (result === 'answers' || result === 'refuses') resolve(result);
+  };
   const stepMs = timeoutMs / (KNOCKS + 1);
   let knocks = 1;
   const timer = setInterval(() => {
     knocks += 1;
     if (knocks === KNOCKS) clearInterval(timer);
-    void probe(address, port, timeoutMs).then((result) => {
-      if (result === 'answers' || result === 'refuses') resolve(result);
-    });
+    void knockAgain();
   }, stepMs);
   void probe(address, port, timeoutMs).then(resolve);
   return promise.finally(() => clearInterval(timer));
