@@ -67,7 +67,7 @@ const PGBENCH: Workload = {
 
 export const LARGE_WRITES = dd('a MiB of a large file', 48, 'bs=1M conv=fsync');
 
-/** Without pgbench where PostgreSQL is not installed. */
+/** The figures lack pgbench where PostgreSQL is not installed. */
 export const WORKLOADS: readonly Workload[] = [
   dd('4 KiB appended with fsync', 150, 'bs=4k oflag=dsync'),
   dd('4 KiB overwritten with fsync', 300, 'bs=4k oflag=dsync conv=notrunc', true),

@@ -28,7 +28,7 @@ export interface ProxierOptions {
   readonly nodeAddresses: readonly string[];
   readonly services: Lister<Service>;
   readonly nft: Nft;
-  /** With it, flushed rules are noticed sooner and at less cost. */
+  /** A canary notices flushed rules sooner than nft does, and at less cost. */
   readonly canary?: Canary | undefined;
   readonly conntrack: Conntrack;
   readonly metrics: ProxyMetrics;

@@ -19,7 +19,7 @@ interface PullAheadOptions {
 const LOOK_MS = 60_000;
 /** Well below the share at which unused images are removed: the two must not undo each other. */
 const USED_SHARE_MAX = 0.7;
-/** Soon at first, since the board that has the image may only have been slow. Then seldom: registries count failed pulls too. */
+/** The first retry comes soon, since a board may only have been slow. Later ones are rare: registries count failed pulls too. */
 const RETRY_MS = 30_000;
 const RETRY_FACTOR = 5;
 const RETRY_MAX_MS = 24 * 3_600_000;

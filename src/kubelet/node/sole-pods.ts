@@ -51,7 +51,7 @@ interface SolePodsOptions {
 const REARM_MS = 12_000;
 /** Age of the timer at which pods end without the cluster: they have the time until the restart to do so. */
 const ALONE_MS = 50_000;
-/** A third of that time. A slow board needs the rest to stop the sandbox and the timer, or all its pods restart with it. */
+/** Pods get 5 of the 15 s until the restart. A slow board needs the rest to stop the sandbox and the timer. */
 const GRACE_SECONDS = 5;
 /** Timers that an earlier process has left may be those of release 0.2. */
 const INHERITED_TIMER_SECONDS = 180;

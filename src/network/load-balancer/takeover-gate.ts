@@ -26,7 +26,7 @@ export class TakeoverGate {
     return this.#sinceMs.size > 0;
   }
 
-  /** Given this board's endpoints for each address that it is about to take, names the addresses that must wait. */
+  /** Names the addresses that must wait. @param wanted this board's endpoints for each address that it is about to take */
   async notYet(wanted: ReadonlyMap<string, readonly OwnEndpoint[]>): Promise<readonly string[]> {
     const waiting = new Map<string, number>();
     const nowMs = this.#clock.monotonicMs();

@@ -18,7 +18,7 @@ import { policyTable } from './policy-table.ts';
 export interface PodPoliciesOptions {
   readonly client: ApiClient;
   readonly nodeName: string;
-  /** With it, the second table judges IPv6; without, it refuses all IPv6 between pods. */
+  /** Policies judge IPv6 in a cluster with a prefix. In any other they refuse all IPv6 between pods. */
   readonly ipv6Prefix?: string | undefined;
   /** Tells where the engines of Ingresses are: to policies they are pods like those of other clusters' ingress controllers. */
   readonly endpointSlices: Informer<EndpointSlice>;

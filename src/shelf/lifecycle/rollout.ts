@@ -27,7 +27,7 @@ export interface RolloutOptions {
 interface Rollout extends RolloutOptions {
   /** Whether `bramble upgrade --back` may return to the release before. */
   readonly keepsPrevious: boolean;
-  /** Of these boards, all other control boards must be healthy before one restarts. */
+  /** A control board restarts only while the other control boards in this list are healthy. */
   readonly needed: readonly BoardLink[];
   /** Called for each confirmed change, also on the way back. */
   readonly onConfirmed?: (step: Step) => Promise<void>;
