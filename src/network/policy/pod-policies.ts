@@ -8,12 +8,10 @@ import type { Log } from '../../process/log.ts';
 import { createNft, type Nft } from '../../host/nft.ts';
 import { pause } from '../../process/pause.ts';
 import { runTogether } from '../../process/run-together.ts';
-import { TableCommands } from '../../nft/command.ts';
 import { Doorbell } from '../../process/doorbell.ts';
 import { INGRESS_SERVICE } from '../../api/load-balancer.ts';
-import type { PolicyPod } from './policy-plan.ts';
+import { isolatesLocalPod, type PolicyPod } from './policy-plan.ts';
 import { PolicyRules } from './policy-rules.ts';
-import { policyTable } from './policy-table.ts';
 
 export interface PodPoliciesOptions {
   readonly client: ApiClient;
@@ -115,12 +113,8 @@ export class PodPolicies {
 
   /** Without policies no packet is to pay for them. What is there is of policies that went while the agent was away. */
   async #remove(signal: AbortSignal): Promise<boolean> {
-    const tables = this.#rules.map(({ family }) => new TableCommands(policyTable(family)));
     try {
-      await this.#nft.apply(
-        tables.flatMap((table) => [table.addTable(), table.deleteTable()]),
-        signal,
-      );
+      for (const rules of this.#rules) await rules.remove(this.#nft, signal);
       return true;
     } catch (error) {
       if (!signal.aborted) this.#options.log.warn('cannot take the table of policies away', { error });
@@ -157,6 +151,11 @@ export class PodPolicies {
       pods: this.#allPods(),
       namespaces: new Map(spaces.map(({ metadata }) => [metadata?.name ?? '', metadata?.labels ?? {}])),
     };
+    // The tables drop broadcast, multicast and link-local IPv6 between all pods of the bridge.
+    if (!isolatesLocalPod(world)) {
+      for (const rules of this.#rules) await rules.remove(this.#nft, signal);
+      return;
+    }
     for (const rules of this.#rules) await rules.apply(world, this.#nft, signal);
     if (this.#rules.some(({ hasStale }) => hasStale)) this.#changed.ring();
   }

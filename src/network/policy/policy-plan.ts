@@ -54,6 +54,11 @@ export function planPolicies(world: PolicyWorld, family: Family = 'ip'): Readonl
   return new PolicyPlanner({ ...world, pods }, family).plan();
 }
 
+/** Whether a policy selects a pod of this board. Each policy isolates its pods in one direction at least. */
+export function isolatesLocalPod({ pods, policies }: PolicyWorld): boolean {
+  return pods.some((pod) => pod.isLocal && policies.some((policy) => selects(policy, pod)));
+}
+
 class PolicyPlanner {
   readonly #world: PolicyWorld;
   readonly #family: Family;

@@ -110,6 +110,16 @@ void t.test('PodPolicies on the packets of one node', { skip, timeout: 110_000 }
     t.equal(await ask('db', 'web'), 'web 10.244.1.11', 'what it asks itself is answered');
   });
 
+  await t.test('a board keeps no table for policies that select none of its pods', async (t) => {
+    await client.create(networkPolicies, policy('elsewhere', { podSelector: { matchLabels: { app: 'other' } } }));
+    await client.delete(networkPolicies, { namespace: 'home', name: 'wall' });
+    t.equal(await askUntil('web', 'db', 'db 10.244.1.12'), 'db 10.244.1.12');
+    t.match(await askAt('web', 'tcp', 'fe80::11%eth0'), /^db fe80/);
+    t.notMatch(node.run('nft list tables'), /bramble-policy/);
+    await client.create(networkPolicies, policy('wall', { podSelector: { matchLabels: { app: 'db' } } }));
+    t.equal(await askUntil('web', 'db', 'timeout'), 'timeout');
+  });
+
   await t.test('addresses that no policy can name are no way around it', async (t) => {
     t.equal(await askAt('web', 'tcp', 'fe80::11%eth0'), 'timeout');
     t.match(await askAt('node', 'tcp', 'fe80::11%cni0'), /^db fe80/, 'the board gets there');
