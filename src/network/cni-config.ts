@@ -6,6 +6,8 @@ export const BRIDGE = 'cni0';
 export const CNI_CONFIG_PATH = '/etc/cni/net.d/10-bramble.conflist';
 /** Name of the CNI network; host-local keeps its reservations in a folder of this name. */
 export const CNI_NETWORK = 'bramble';
+/** Debian's folder of CNI plugins. */
+export const CNI_PLUGINS = '/usr/lib/cni';
 
 /** The bridge's address, the pods' gateway: the first of the node's pod prefix. @throws Error for a prefix without room */
 export function gatewayOf(podCidr: string): { address: string; prefixLength: number; mac: string } {

@@ -12,6 +12,7 @@ import { FragmentTable } from '../nft/fragment-table.ts';
 import { pause, untilStepMs } from '../process/pause.ts';
 import { freeLeftoverAddresses } from './address-leftovers.ts';
 import { BRIDGE, CNI_CONFIG_PATH, cniConfig, gatewayOf, podCidrsIn } from './cni-config.ts';
+import { restoreHostPorts } from './host-ports.ts';
 import type { Ipv6Network } from './ipv6-network.ts';
 import { masqueradeTable, nodeFragment } from './masquerade-table.ts';
 import { planOverlay, syncOverlay } from './overlay.ts';
@@ -74,6 +75,8 @@ class PodNetwork {
   /** Nodes on other networks; not empty at first, so that tunnels of a process before us are looked at. */
   #unreachable = 'unknown';
   #hasIptables = false;
+  /** A flush while the agent was away goes unnoticed. */
+  #mayLackHostPorts = true;
   #leftoversMs = -Infinity;
   #hadNetwork = false;
 
@@ -90,7 +93,11 @@ class PodNetwork {
   async run(signal: AbortSignal): Promise<void> {
     const { nodes, rulesLost, log } = this.#options;
     let changed = new AbortController();
-    rulesLost?.addEventListener('lost', () => changed.abort(), { signal });
+    const onLost = (): void => {
+      this.#mayLackHostPorts = true;
+      changed.abort();
+    };
+    rulesLost?.addEventListener('lost', onLost, { signal });
     const stop = nodes.onChange((before, now) => {
       if (before === undefined || now === undefined || isNetworkChange(before, now)) changed.abort();
     });
@@ -169,6 +176,7 @@ class PodNetwork {
     await prepared;
     await this.#ipv6?.syncBridge(podCidr, signal);
     if (own !== undefined) await this.#ipv6?.syncRoutes(nodes.lister.list(), plan.unreachable, signal);
+    await this.#restoreHostPorts(signal);
     await this.#freeLeftovers(signal);
   }
 
@@ -218,6 +226,15 @@ class PodNetwork {
     if (unreachable.join() !== this.#unreachable && unreachable.length > 0)
       log.info('nodes on another network: their pods are reached by VXLAN', { nodes: unreachable });
     this.#unreachable = unreachable.join();
+  }
+
+  async #restoreHostPorts(signal: AbortSignal): Promise<void> {
+    if (!this.#mayLackHostPorts) return;
+    this.#mayLackHostPorts = false;
+    await restoreHostPorts(this.#options.commandPrefix ?? [], signal).catch((error: unknown) => {
+      this.#mayLackHostPorts = true;
+      if (!signal.aborted) this.#options.log.warn('cannot restore the host ports of pods', { error });
+    });
   }
 
   async #freeLeftovers(signal: AbortSignal): Promise<void> {

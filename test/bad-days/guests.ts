@@ -6,11 +6,11 @@ export const GUESTS = `${NAMESPACE}-guests`;
 /** Runs scripts as pods on their boards for the time of `work`. */
 export async function withPods(
   rack: Rack,
-  wanted: readonly { board: string; script: string }[],
+  wanted: readonly { board: string; script: string; hostPort?: number }[],
   work: () => Promise<void>,
 ): Promise<void> {
   const namespace = GUESTS;
-  const pods = wanted.map(({ board, script }, i) => ({
+  const pods = wanted.map(({ board, script, hostPort }, i) => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { namespace, name: `guest-${i}` },
@@ -25,6 +25,7 @@ export async function withPods(
           image: 'docker.io/library/busybox:1',
           imagePullPolicy: 'Never',
           command: ['sh', '-c', script],
+          ports: hostPort === undefined ? [] : [{ hostPort, containerPort: hostPort }],
         },
       ],
     },

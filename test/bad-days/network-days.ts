@@ -1,3 +1,4 @@
+import { execAny } from '../../src/host/exec.ts';
 import { findBoard } from '../../src/rack/layout.ts';
 import {
   always,
@@ -10,6 +11,9 @@ import {
   spreadAgain,
   WITHOUT_FIRST,
 } from './day.ts';
+import { withPods } from './guests.ts';
+
+const HOST_PORT = 8099;
 
 export const NETWORK_DAYS: readonly Day[] = [
   {
@@ -81,7 +85,17 @@ export const NETWORK_DAYS: readonly Day[] = [
     bounds: each(15),
     kept: [],
     untouched: EVERYBODY,
-    play: async (stage) => during(stage, stage.all, ['nft flush ruleset', ''], async () => stage.last(5)),
+    play: async (stage) => {
+      const guest = { board: stage.first, script: `httpd -f -p ${HOST_PORT} -h /etc`, hostPort: HOST_PORT };
+      const url = `http://${findBoard(stage.rack.layout, stage.first).address}:${HOST_PORT}/hostname`;
+      const answers = async (): Promise<boolean> =>
+        (await execAny(['curl', '-sf', '--noproxy', '*', '--max-time', '1', url])).code === 0;
+      await withPods(stage.rack, [guest], async () => {
+        await stage.until('a host port answers', answers, 60);
+        await during(stage, stage.all, ['nft flush ruleset', ''], async () => stage.last(5));
+        await stage.until('the host port answers again', answers, 30);
+      });
+    },
   },
   {
     name: 'loose-cable',

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { familyOf, isIpv4 } from '../../api/address.ts';
 import { exec, execAny } from '../../host/exec.ts';
+import { CNI_PLUGINS } from '../cni-config.ts';
 import type { LinkPlan } from './link-plan.ts';
 
 /** The CNI plugin `dhcp`'s daemon, which renews the leases. */
@@ -21,7 +22,6 @@ export const systemDhcpDaemon: DhcpDaemon = {
   },
 };
 
-const PLUGINS = '/usr/lib/cni';
 /** The daemon asks three times, with pauses, before it gives up. */
 const PLUGIN_MS = 90_000;
 /** The pod's routing table for answers from its cluster address; `sbr` counts from 100. */
@@ -117,10 +117,10 @@ export class PodLinks {
       CNI_CONTAINERID: plan.mac.replaceAll(':', ''),
       CNI_NETNS: netns,
       CNI_IFNAME: plan.device,
-      CNI_PATH: PLUGINS,
+      CNI_PATH: CNI_PLUGINS,
     };
     const input = JSON.stringify({ cniVersion: '1.0.0', name: 'bramble-home', ...config });
-    const argv = [...this.#prefix, `${PLUGINS}/${config.type}`];
+    const argv = [...this.#prefix, `${CNI_PLUGINS}/${config.type}`];
     const { code, stdout, stderr } = await execAny(argv, { input, env, signal, timeoutMs: PLUGIN_MS });
     if (code === 0) return stdout;
     const why = /"msg": *"(.*)"/.exec(stdout)?.[1] ?? (stderr.trim() || `ended with ${code}`);
