@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { exec } from '../../src/host/exec.ts';
 import { removeCgroups, whyNoContainerd } from '../contract/cri-containerd.ts';
-import { unpackedPackages } from '../debian-programs.ts';
+import { fetchDebianPrograms, unpackedPackages } from '../debian-programs.ts';
 import { CountingRegistry } from '../fake/counting-registry.ts';
 import { Random } from '../sim/raft/random.ts';
 import { CutBoard } from './cut-board.ts';
@@ -35,6 +35,7 @@ function readArguments(): { cuts: number; seed: number } {
   }
 }
 
+await fetchDebianPrograms();
 const { cuts, seed } = readArguments();
 const bin = join(await unpackedPackages(['containerd']), 'usr/bin');
 const cgroupOf = (folder: string): string => `/bramble-test-${folder.slice(-6)}`;
