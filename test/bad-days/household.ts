@@ -134,6 +134,9 @@ export async function setUp(rack: Rack, signal: AbortSignal): Promise<Pod[]> {
     const isAt = (app: Workload, board: string): boolean => (of(app)?.spec?.nodeName ?? board) === board;
     if (of('job')?.status?.phase === 'Failed' || !isAt('job', places.first)) await remove('job/job');
     if (of('job') === undefined) await apply();
+    // An evicted replica stays in the list, and would spoil every later day.
+    for (const pod of pods.filter((one) => workloadOf(one) === 'site' && one.status?.phase === 'Failed'))
+      await remove(`pod/${pod.metadata?.name}`);
     if (pods.length !== 5 || !pods.every((pod) => isPodActive(pod) && isPodReady(pod))) return undefined;
     if (!isAt('cache', places.second)) await remove('pod/cache-0');
     else if (!isSpread(pods, places)) await remove(`pod/${of('site')?.metadata?.name}`);

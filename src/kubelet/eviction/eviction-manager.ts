@@ -8,7 +8,7 @@ import type { NodeEvent } from '../node/node-events.ts';
 import { describePod, isStaticPod, podUid } from '../pod-identity.ts';
 import type { PodEnd } from '../pod-worker.ts';
 import { conditionMessage, EVICTED, evictionMessage, localStorageExcess } from './eviction-message.ts';
-import { hasCriticalPriority, rankPods } from './pod-use.ts';
+import { amountOf, hasCriticalPriority, rankPods } from './pod-use.ts';
 import type { PodUse } from './pod-use.ts';
 import { PressureConditions } from './pressure-conditions.ts';
 import { metThresholds, pressuresOf, starvedOf } from './thresholds.ts';
@@ -42,6 +42,8 @@ const CLOSE_FACTOR = 2;
 /** An evicted pod has this long to be gone before the next one is looked for (podCleanupTimeout). */
 const CLEANUP_MS = 30_000;
 const CLEANUP_LOOK_MS = 500;
+/** The runtime deletes a container's files some time after the container, and slowly on a full card. */
+const FREEING_MS = 60_000;
 /** Volumes with limits are walked through this often (volumeStatsAggPeriod). */
 const STORAGE_LOOK_MS = 60_000;
 /** immediateEvictionGracePeriodSeconds */
@@ -62,6 +64,8 @@ export class EvictionManager {
   /** The pod that a soft threshold evicted last: it may take minutes to end, and no other is evicted softly meanwhile. */
   #softlyEvicted: string | undefined;
   #storageLookMs = Number.NEGATIVE_INFINITY;
+  /** Until then the card is expected to get enough room back from a pod that was evicted. */
+  #freeingUntilMs = Number.NEGATIVE_INFINITY;
   #isClose = false;
 
   constructor(options: EvictionOptions) {
@@ -141,7 +145,7 @@ export class EvictionManager {
     { thresholds, podGraceSecondsMax }: Omit<SoftEviction, 'graceMs'>,
     signal: AbortSignal,
   ): Promise<readonly Pod[]> {
-    const { observe, emit, log, reclaimDisk, activePods, readUses } = this.#options;
+    const { clock, observe, emit, log, reclaimDisk, activePods, readUses } = this.#options;
     const starved = starvedOf(first.signal);
     emit({ type: 'Warning', reason: 'EvictionThresholdMet', message: `Attempting to reclaim ${starved}` });
     const isDisk = starved === 'ephemeral-storage' || starved === 'inodes';
@@ -150,6 +154,7 @@ export class EvictionManager {
         if (!signal.aborted) log.warn('the card cannot be tidied up', { error });
       });
       if (metThresholds(thresholds, await observe(signal)).length === 0) return [];
+      if (clock.monotonicMs() < this.#freeingUntilMs) return [];
     }
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]);
     const uses = await readUses(activePods(), isDisk, limit);
@@ -159,7 +164,10 @@ export class EvictionManager {
         HARD_GRACE_SECONDS,
         Math.min(use.pod.spec?.terminationGracePeriodSeconds ?? 0, podGraceSecondsMax),
       );
-      if (this.#evict(use.pod, first.signal, { message, isDisruption: true, graceSeconds })) return [use.pod];
+      if (!this.#evict(use.pod, first.signal, { message, isDisruption: true, graceSeconds })) continue;
+      if (isDisk && first.available + (amountOf(starved, use) ?? 0) >= first.quantity)
+        this.#freeingUntilMs = clock.monotonicMs() + FREEING_MS;
+      return [use.pod];
     }
     log.warn('the board is short and there is no pod to evict', { of: starved });
     return [];

@@ -50,7 +50,8 @@ export function rankPods(starved: Starved, uses: readonly PodUse[]): readonly Po
   });
 }
 
-function amountOf(starved: Starved, use: PodUse): number | undefined {
+/** How much of what is short the pod uses. */
+export function amountOf(starved: Starved, use: PodUse): number | undefined {
   if (starved === 'memory') return use.memoryBytes;
   if (starved === 'ephemeral-storage') return use.diskBytes;
   return starved === 'inodes' ? use.inodes : use.processes;

@@ -89,6 +89,17 @@ void t.test('EvictionManager frees the card of what nobody uses before it ends a
   t.equal((await manager.look(signal)).length, 1);
 });
 
+void t.test('EvictionManager gives the card a minute to get back the room of an evicted pod', async (t) => {
+  const { manager, clock, seen } = makeBoard(pod('web'));
+  const evicted = async (): Promise<number> => (await manager.look(signal)).length;
+  seen.set('nodefs.available', { available: 0, capacity: 1000 * MIB });
+  t.same([await evicted(), await evicted()], [1, 1], 'the 10 MiB of one pod are not enough');
+  seen.set('nodefs.available', { available: 0, capacity: 50 * MIB });
+  t.same([await evicted(), await evicted()], [1, 0]);
+  await clock.advance(60_000);
+  t.equal(await evicted(), 1);
+});
+
 void t.test('EvictionManager ends pods whose emptyDir outgrew its limit, though the card has room', async (t) => {
   const { manager, clock, log } = makeBoard(
     pod('small', { volumes: [{ name: 'work', emptyDir: { sizeLimit: '1Mi' } }] }),
