@@ -35,12 +35,14 @@ const memory = message<WireMemory>('MemoryUsage', {
 });
 
 interface WireFilesystem {
+  timestamp: bigint;
   id: { mountpoint: string } | undefined;
   used: Uint;
   inodes: Uint;
 }
 const filesystemId = message<{ mountpoint: string }>('FilesystemIdentifier', { mountpoint: field(1, 'string') });
 export const filesystemMessage = message<WireFilesystem>('FilesystemUsage', {
+  timestamp: field(1, 'bigint64'),
   id: field(2, filesystemId),
   used: field(3, uint),
   inodes: field(4, uint),
@@ -177,6 +179,7 @@ export function readContainerStats(wire: WireContainerStats): ContainerStats {
     labels: wire.attributes?.labels ?? {},
     writableBytes: readUint(wire.writableLayer?.used),
     writableInodes: readUint(wire.writableLayer?.inodes),
+    writableAtMs: wire.writableLayer && Number(wire.writableLayer.timestamp / 1_000_000n),
   };
 }
 

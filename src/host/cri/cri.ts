@@ -93,6 +93,8 @@ export interface ContainerStats extends UsageStats {
   /** Size of the writable layer. */
   readonly writableBytes: number | undefined;
   readonly writableInodes: number | undefined;
+  /** When the runtime measured these two: containerd does so every ten seconds, and says 0 before the first time. */
+  readonly writableAtMs?: number | undefined;
 }
 
 export interface InterfaceStats {

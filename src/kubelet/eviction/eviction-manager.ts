@@ -44,6 +44,8 @@ const CLEANUP_MS = 30_000;
 const CLEANUP_LOOK_MS = 500;
 /** The runtime deletes a container's files some time after the container, and slowly on a full card. */
 const FREEING_MS = 60_000;
+/** The longest wait for the runtime to measure what each container has on the card. */
+const MEASURING_MS = 60_000;
 /** Volumes with limits are walked through this often (volumeStatsAggPeriod). */
 const STORAGE_LOOK_MS = 60_000;
 /** immediateEvictionGracePeriodSeconds */
@@ -66,6 +68,8 @@ export class EvictionManager {
   #storageLookMs = Number.NEGATIVE_INFINITY;
   /** Until then the card is expected to get enough room back from a pod that was evicted. */
   #freeingUntilMs = Number.NEGATIVE_INFINITY;
+  /** When the card was first seen short, by both clocks; undefined while it is not. */
+  #cardShort: { readonly atMs: number; readonly monotonicMs: number } | undefined;
   #isClose = false;
 
   constructor(options: EvictionOptions) {
@@ -118,6 +122,9 @@ export class EvictionManager {
     this.#isClose = close.some(({ signal }) => starvedOf(signal) === 'memory');
     const metSoftly = metThresholds(this.#options.soft?.thresholds ?? {}, observations);
     const overdue = this.#overdue(metSoftly);
+    this.#cardShort = pressuresOf([...met, ...metSoftly]).has('DiskPressure')
+      ? (this.#cardShort ?? { atMs: clock.nowMs(), monotonicMs: clock.monotonicMs() })
+      : undefined;
     if (this.#conditions.update(pressuresOf([...met, ...metSoftly]), clock.monotonicMs())) onChange();
     const spilled = await this.#evictSpilling(limit);
     if (spilled.length > 0) return spilled;
@@ -158,6 +165,7 @@ export class EvictionManager {
     }
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)]);
     const uses = await readUses(activePods(), isDisk, limit);
+    if (isDisk && this.#awaitsFigures(uses)) return [];
     for (const use of rankPods(starved, uses)) {
       const message = evictionMessage(first, use);
       const graceSeconds = Math.max(
@@ -171,6 +179,13 @@ export class EvictionManager {
     }
     log.warn('the board is short and there is no pod to evict', { of: starved });
     return [];
+  }
+
+  /** Figures from before the shortage would rank the pod that has just filled the card last. */
+  #awaitsFigures(uses: readonly PodUse[]): boolean {
+    const since = this.#cardShort;
+    if (since === undefined || this.#options.clock.monotonicMs() - since.monotonicMs >= MEASURING_MS) return false;
+    return uses.some(({ diskAtMs = Infinity }) => diskAtMs < since.atMs);
   }
 
   /** Pods that use more of the card than they said they would (upstream localStorageEviction). */

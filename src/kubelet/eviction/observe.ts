@@ -87,6 +87,7 @@ async function podUse(
     memoryBytes: stats?.memoryWorkingSetBytes,
     diskBytes: stats === undefined ? undefined : onDisk.reduce((sum, bytes) => sum + bytes, 0),
     inodes: stats === undefined ? undefined : inodes,
+    diskAtMs: Math.min(...(stats?.containers ?? []).map(({ writableAtMs = Infinity }) => writableAtMs)),
     processes: stats?.processCount,
     containers,
     volumes,

@@ -18,6 +18,8 @@ export interface PodUse {
   /** Writable layers, logs and emptyDir volumes on disk. */
   readonly diskBytes: number | undefined;
   readonly inodes: number | undefined;
+  /** When the oldest figure of its writable layers was measured. */
+  readonly diskAtMs?: number;
   readonly processes: number | undefined;
   readonly containers: readonly ContainerUse[];
   /** Bytes in emptyDir volumes, by name, as far as they were looked at. */

@@ -24,6 +24,7 @@ function makeBoard(...pods: readonly Pod[]) {
   const soft: Partial<Record<Signal, string>> = {};
   const ending = new Set<string>();
   const log: string[] = [];
+  const measured = { diskAtMs: Infinity };
   let onReclaim = (): void => undefined;
   const manager = new EvictionManager({
     thresholds: DEFAULT_THRESHOLDS,
@@ -35,7 +36,7 @@ function makeBoard(...pods: readonly Pod[]) {
       asked.map((one): PodUse => {
         const amount = 10 * MIB;
         const rest = { inodes: 1, processes: 1, containers: [], volumes: new Map([['work', 2 * MIB]]) };
-        return { pod: one, memoryBytes: amount, diskBytes: amount, ...rest };
+        return { pod: one, memoryBytes: amount, diskBytes: amount, ...rest, ...measured };
       }),
     activePods: () => pods,
     evict: ({ metadata }, end) => log.push(`evict ${metadata?.name} ${end.graceSeconds} ${end.message}`),
@@ -47,7 +48,7 @@ function makeBoard(...pods: readonly Pod[]) {
     emit: ({ reason, message }) => log.push(`${reason} ${message}`),
     onChange: () => log.push('changed'),
   });
-  return { manager, clock, seen, soft, ending, log, setReclaim: (act: () => void) => (onReclaim = act) };
+  return { manager, clock, seen, soft, ending, log, measured, setReclaim: (act: () => void) => (onReclaim = act) };
 }
 
 void t.test(
@@ -87,6 +88,18 @@ void t.test('EvictionManager frees the card of what nobody uses before it ends a
   setReclaim(() => undefined);
   seen.set('imagefs.available', { available: 5, capacity: 100 });
   t.equal((await manager.look(signal)).length, 1);
+});
+
+void t.test('EvictionManager ranks pods by figures from after the card became short, or after a minute', async (t) => {
+  for (const isMeasured of [true, false]) {
+    const { manager, clock, seen, measured } = makeBoard(pod('web'));
+    measured.diskAtMs = clock.nowMs() - 1;
+    seen.set('nodefs.available', { available: 0, capacity: 1000 * MIB });
+    t.same(await manager.look(signal), []);
+    await clock.advance(isMeasured ? 10_000 : 60_000);
+    if (isMeasured) measured.diskAtMs = clock.nowMs();
+    t.equal((await manager.look(signal)).length, 1);
+  }
 });
 
 void t.test('EvictionManager gives the card a minute to get back the room of an evicted pod', async (t) => {
