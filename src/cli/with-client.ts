@@ -11,6 +11,7 @@ import { loadKubeconfig } from '../client/kubeconfig.ts';
 import type { TransportOptions } from '../client/transport.ts';
 import { silentLog } from '../process/log.ts';
 import { keepKubeconfig } from './keep-kubeconfig.ts';
+import { nameLostMajority } from './name-lost-majority.ts';
 
 /** The flags that `withClusterFlags` adds. */
 export interface ClusterFlags {
@@ -41,7 +42,13 @@ export async function withCluster<T>(
 ): Promise<T> {
   const found = await findCluster(flags);
   const config = isBoardsOwn(found) ? found : await keepKubeconfig(found);
-  return withConfig(config, command, async (client) => run(client, config));
+  return withConfig(config, command, async (client) => {
+    try {
+      return await run(client, config);
+    } catch (error) {
+      throw await nameLostMajority(client, error);
+    }
+  });
 }
 
 /** Whether these are a control board's own keys, which its server keeps alive. */
