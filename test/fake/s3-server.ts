@@ -7,6 +7,8 @@ export interface S3Bucket {
   readonly url: string;
   /** By key. */
   readonly objects: ReadonlyMap<string, Buffer>;
+  /** The next read of a key that matches is answered only after `work`. */
+  beforeRead(key: RegExp, work: () => Promise<void>): Promise<void>;
   close(): void;
 }
 
@@ -15,6 +17,7 @@ const XML = 'application/xml';
 /** @param accessKey whoever signs with another is refused; signatures are not checked */
 export async function startS3Bucket(accessKey: string, host = '127.0.0.1'): Promise<S3Bucket> {
   const objects = new Map<string, Buffer>();
+  let hold: { readonly key: RegExp; readonly run: () => Promise<void> } | undefined;
 
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://s3');
@@ -42,6 +45,7 @@ export async function startS3Bucket(accessKey: string, host = '127.0.0.1'): Prom
     }
     const object = objects.get(key);
     if (object === undefined) return refuse(404, 'NoSuchKey');
+    if (hold?.key.test(key) === true) await hold.run();
     const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? '') ?? [];
     const part = object.subarray(Number(from ?? 0), to ? Number(to) + 1 : undefined);
     end(from === undefined ? 200 : 206, part, { ETag: '"1"', 'Last-Modified': new Date(0).toUTCString() });
@@ -56,7 +60,15 @@ export async function startS3Bucket(accessKey: string, host = '127.0.0.1'): Prom
     server.close();
     server.closeAllConnections();
   };
-  return { url: `s3:http://${host}:${(server.address() as AddressInfo).port}/copies`, objects, close };
+  const beforeRead: S3Bucket['beforeRead'] = async (key, work) =>
+    new Promise((resolve, reject) => {
+      const run = async (): Promise<void> => {
+        hold = undefined;
+        await work().then(resolve, reject);
+      };
+      hold = { key, run };
+    });
+  return { url: `s3:http://${host}:${(server.address() as AddressInfo).port}/copies`, objects, beforeRead, close };
 }
 
 function listing(objects: ReadonlyMap<string, Buffer>, prefix: string): string {

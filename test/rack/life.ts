@@ -1,9 +1,9 @@
 /**
  * A cluster's life, each event by the command that an owner types, with a claim's bytes compared. Minutes each. Without a name, it plays
- * the first two lines; `upgrade-plugs` needs `npm run release -- x64`. A scene of the last line spends the rack: `npm run down` afterwards.
+ * the first two lines; `upgrade-plugs` and `refusals` need `npm run release -- x64`. A scene of the last line spends the rack: `npm run down` afterwards.
  *
- *   node test/rack/life.ts [remove] [replace] [recover] [total-loss] [move-house] [system] [weekly] [rotate]
- *                          [upgrade-plugs] [removal-plugs] [restore-plugs]
+ *   node test/rack/life.ts [move-house] [remove] [replace] [recover] [total-loss] [system] [weekly] [rotate]
+ *                          [upgrade-plugs] [removal-plugs] [restore-plugs] [refusals] [notify]
  *                          [grow | five | box]
  */
 import assert from 'node:assert/strict';
@@ -13,9 +13,11 @@ import { moveHouse } from './life/move-house.ts';
 import { folder, rack, say, type Scenes, startApp } from './life/stage.ts';
 import { PLUGS } from './life/plugs.ts';
 import { box } from './life/box.ts';
+import { TROUBLE } from './life/trouble.ts';
 import { GROWTH, UPKEEP } from './life/upkeep.ts';
 
-const USUAL: Scenes = { ...LOSSES, 'move-house': moveHouse, ...UPKEEP, ...PLUGS };
+/** `move-house` dates certificates back, which a board that was once removed is refused for: it comes first. */
+const USUAL: Scenes = { 'move-house': moveHouse, ...LOSSES, ...UPKEEP, ...PLUGS, ...TROUBLE };
 const SCENES: Scenes = { ...USUAL, ...GROWTH, box };
 
 try {

@@ -10,7 +10,7 @@ import { boardPaths } from '../../../src/rack/rack-paths.ts';
 import { readState } from '../../../src/rack/rack-state.ts';
 import { keysOfCard, openClusterKeys } from '../../../src/shelf/card/cluster-keys.ts';
 import { restoreKeys } from '../../../src/shelf/lifecycle/restore-keys.ts';
-import { startS3Bucket } from '../../fake/s3-server.ts';
+import { type S3Bucket, startS3Bucket } from '../../fake/s3-server.ts';
 import { until } from '../harness.ts';
 import {
   ALL,
@@ -76,25 +76,27 @@ export const LOSSES: Scenes = {
     await newCards(['c2', 'c3']);
     await untilMembers();
   },
-  'total-loss': async () => withBucket(async () => loseAll(false)),
-  'restore-plugs': async () => withBucket(async () => loseAll(true)),
+  'total-loss': async () => withBucket(async (bucket) => loseAll(bucket, false)),
+  'restore-plugs': async () => withBucket(async (bucket) => loseAll(bucket, true)),
 };
 
-async function withBucket(scene: () => Promise<void>): Promise<void> {
+async function withBucket(scene: (bucket: S3Bucket) => Promise<void>): Promise<void> {
   const bucket = await startS3Bucket('KEY', rack.layout.hostAddress);
   try {
     await sendCopiesTo({ repository: bucket.url, AWS_ACCESS_KEY_ID: 'KEY', AWS_SECRET_ACCESS_KEY: 'of the key' });
-    await scene();
+    await scene(bucket);
     await sendCopiesTo({ repository: 'boards' });
   } finally {
     bucket.close();
   }
 }
 
-async function loseAll(pullsPlugs: boolean): Promise<void> {
+async function loseAll(bucket: S3Bucket, pullsPlugs: boolean): Promise<void> {
   const [sum, home] = [await writeData(), await homeOfData()];
   await rack.kubectl(['create', 'secret', 'generic', 'kept', '--from-literal=a=1', ...IN_LIFE]);
   await bramble('claim', 'copy', 'data', '--wait', ...IN_LIFE);
+  await bramble('backup', 'now');
+  assert.match(await bramble('backup', 'check'), /claim life\/data/);
   const [file, passwordFile] = [join(folder, 'cluster.recovery'), join(folder, 'password')];
   await bramble('backup', 'save', file);
   const password = (await tryBramble('backup', 'password')).stdout.trim();
@@ -123,8 +125,8 @@ async function loseAll(pullsPlugs: boolean): Promise<void> {
     pullsPlugs ? cutRestore : undefined,
   );
   if (pullsPlugs) {
-    await until('the claim is being filled', async () => isFilling(home), { ...WAIT, everyMs: 50 });
-    await rack.pull(home);
+    await bucket.beforeRead(/data\//, async () => rack.pull(home));
+    say(`${home} lost its power while the claim was being filled`);
     await rack.plug(home);
   }
   assert.equal(await readData(), sum);
@@ -148,11 +150,6 @@ async function cutRestore(): Promise<void> {
     await rack.pull('c1');
     say(`c1 lost its power when it had ${file}`);
   }
-}
-
-async function isFilling(board: string): Promise<boolean> {
-  const wait = 'until grep -qs "restic.*restor[e]" /proc/[0-9]*/cmdline; do sleep 0.05; done';
-  return (await rack.tryExec(board, ['timeout', '20', 'sh', '-c', wait])).code === 0;
 }
 
 async function sendCopiesTo(stringData: object): Promise<void> {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { join } from 'node:path';
 import { until } from '../harness.ts';
 import {
   BRAMBLE,
@@ -11,6 +10,7 @@ import {
   newCards,
   rack,
   readData,
+  RELEASE,
   say,
   type Scenes,
   untilHealthy,
@@ -27,7 +27,6 @@ interface Run {
   readonly says: (text: RegExp) => Promise<void>;
 }
 
-const RELEASE = join(import.meta.dirname, `../../../dist/bramble-${process.arch}.tar.gz`);
 const CONTROL = ['c1', 'c2', 'c3'];
 const TRIAL = '/var/lib/bramble/upgrade/trial';
 const QUICK = ['--hold', '6', ...(WORKERS.length > 0 ? ['--without', WORKERS.join()] : [])];

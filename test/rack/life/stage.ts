@@ -16,6 +16,7 @@ export const { signal } = new AbortController();
 export const WAIT = { timeoutMs: 240_000, everyMs: 1_000, signal };
 export const IN_LIFE = ['--namespace', 'life'];
 export const BRAMBLE = [process.execPath, join(import.meta.dirname, '../../../src/main.ts')];
+export const RELEASE = join(import.meta.dirname, `../../../dist/bramble-${process.arch}.tar.gz`);
 export const rack = await openRack('boards', signal);
 export const ALL = rack.layout.boards.map(({ name }) => name);
 export const WORKERS = ALL.filter((name) => name.startsWith('w'));
