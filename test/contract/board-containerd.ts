@@ -5,6 +5,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CriImages } from '../../src/host/cri/cri-images.ts';
 import { PAUSE_IMAGE } from '../../src/images/pause-image.ts';
+import { killProcess } from '../../src/rack/kill-process.ts';
 import { GrpcChannel } from '../../src/wire/grpc/grpc-channel.ts';
 import { until } from '../store/store-cluster.ts';
 
@@ -50,7 +51,7 @@ export async function startBoardContainerd({ root, folder, bin }: Places): Promi
     // unshare ends once the namespace is empty.
     const init = await readFile(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').catch(() => '');
     if (init === '') child.kill('SIGKILL');
-    else process.kill(Number(init), 'SIGKILL');
+    else killProcess(Number(init));
     await ended;
   };
   const answers = async (): Promise<boolean> =>
