@@ -40,6 +40,9 @@ const SCRIPTS = {
 const NOISE = `i=0; while ${counting('print pack("N", rand(2 ** 32)) x 16384')} |
   dd of=noise bs=64k count=16 seek=$(shuf -i 0-106 -n 1) iflag=fullblock oflag=direct conv=notrunc status=none; do :; done`;
 
+/** PostgreSQL's processes leave their process group, but end with their namespace. */
+const ALONE = ['--pid', '--ipc', '--kill-child'];
+
 /** A numbered writer, and this machine's SQLite and PostgreSQL, on one volume. Their acknowledgements are noted in this process. */
 export class SoakApps {
   readonly ledgers = new Map(Object.keys(SCRIPTS).map((name) => [name, new Ledger()]));
@@ -57,7 +60,12 @@ export class SoakApps {
     await bindMount(folder, cwd);
     const env = { ...process.env, PATH: `${globSync('/usr/lib/postgresql/*/bin').at(-1)}:${process.env['PATH']}` };
     const run = (script: string): ChildProcess => {
-      const child = spawn('sh', ['-c', script], { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
+      const child = spawn('unshare', [...ALONE, 'sh', '-c', script], {
+        cwd,
+        env,
+        detached: true,
+        stdio: ['ignore', 'pipe', 'ignore'],
+      });
       this.#running.push({ child, ended: once(child, 'close') });
       return child;
     };
@@ -80,7 +88,6 @@ export class SoakApps {
     await this.#running[1]?.ended;
   }
 
-  /** Kills them. PostgreSQL's children end when they see their parent gone. */
   async kill(): Promise<void> {
     const running = this.#running.splice(0);
     for (const { child } of running)
