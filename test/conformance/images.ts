@@ -101,6 +101,8 @@ async function makeLayer(folder: string): Promise<Buffer> {
     // A user whose groups the image itself says (KEP-3619).
     inTree('useradd -u 1000 user-defined-in-image && groupadd -g 50000 group-defined-in-image'),
     inTree('usermod -a -G group-defined-in-image user-defined-in-image'),
+    // Tests of fsGroup expect `ls` to show group 1000 by its number, as in busybox's image.
+    inTree('sed -i /^user-defined-in-image:/d /etc/group'),
     `--customize-hook=upload ${join(folder, 'bin/nnp')} /usr/local/bin/nnp`,
     inTree('chmod 4755 /usr/local/bin/nnp'),
     inTree('rm -f /var/www/html/*; echo "<title>Welcome to nginx!</title>" >/var/www/html/index.html'),

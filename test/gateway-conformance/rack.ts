@@ -3,6 +3,7 @@
  *
  *   sudo node test/gateway-conformance/rack.ts <folder of build.sh> [flags of the suite]
  */
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { NETWORK_SETTINGS } from '../../src/api/load-balancer.ts';
@@ -12,10 +13,7 @@ import { debianArchitecture } from '../../src/rack/base-tree.ts';
 import { openRack } from '../rack/harness.ts';
 import { GATEWAY_CLASS, runSuite } from './suite.ts';
 
-/** The images that the suite names. The echo server stands in for CoreDNS too, so that its pod runs; its one test is skipped. */
-const IMAGES = ['v1.5.1', 'v1.6.0-dev.2', 'v1.6.0-dev.3']
-  .map((tag) => `gateway-api/echo-basic:${tag}`)
-  .concat('coredns/coredns:v1.12.2');
+const ECHO_TAGS = ['v1.5.1', 'v1.6.0-dev.2', 'v1.6.0-dev.3'];
 
 const [, , given, ...flags] = process.argv;
 if (given === undefined) throw new Error('the folder that build.sh has filled must be given');
@@ -24,12 +22,20 @@ const rack = await openRack('boards', new AbortController().signal);
 const { boards, hostAddress, serviceAddresses, prefixLength } = rack.layout;
 if (prefixLength > 24) throw new Error('the suite needs a rack with a /24 or more');
 
-const layer = [
-  { name: 'echo-basic', kind: 'file', mode: 0o755, content: await readFile(join(folder, 'bin/echo-basic')) },
-] as const;
-const image = { architecture: debianArchitecture(process.arch), layer, entrypoint: ['/echo-basic'] };
+const imageOf = async (name: string, program: string) => ({
+  name: `registry.k8s.io/${name}`,
+  architecture: debianArchitecture(process.arch),
+  layer: [{ name: program, kind: 'file', mode: 0o755, content: await readFile(join(folder, 'bin', program)) }] as const,
+  entrypoint: [`/${program}`],
+});
+// Without CoreDNS the echo server keeps its pod running, and its one test is skipped.
+const hasCoreDns = existsSync(join(folder, 'bin/coredns'));
+const images = await Promise.all([
+  ...ECHO_TAGS.map(async (tag) => imageOf(`gateway-api/echo-basic:${tag}`, 'echo-basic')),
+  imageOf('coredns/coredns:v1.12.2', hasCoreDns ? 'coredns' : 'echo-basic'),
+]);
 const archive = join(folder, 'images.tar');
-await writeFile(archive, ociArchive(IMAGES.map((name) => ({ ...image, name: `registry.k8s.io/${name}` }))));
+await writeFile(archive, ociArchive(images));
 const main = join(import.meta.dirname, '../../src/main.ts');
 const importing = [
   'sh',
@@ -62,7 +68,7 @@ try {
     folder,
     kubeconfig: rack.paths.kubeconfig,
     spareAddress: addressAt(199),
-    flags: ['-skip-tests=UDPRoute', ...flags],
+    flags: hasCoreDns ? flags : ['-skip-tests=UDPRoute', ...flags],
   });
 } finally {
   await setPool(serviceAddresses);

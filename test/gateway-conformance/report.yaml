@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-26T05:59:36Z"
+date: "2026-12-26T09:14:47Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.6.3
 implementation:
@@ -13,13 +13,65 @@ kind: ConformanceReport
 mode: default
 profiles:
 - core:
-    failedTests:
-    - GatewaySecretInvalidReferenceGrant
-    - GatewaySecretMissingReferenceGrant
-    result: failure
+    result: success
     statistics:
-      Failed: 2
-      Passed: 34
+      Failed: 0
+      Passed: 19
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 14
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    - TLSRouteModeMixed
+    - TLSRouteModeTerminate
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-TLS
+  summary: Core tests succeeded. Extended tests succeeded.
+- core:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 19
+      Skipped: 0
+  extended:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 9
+      Skipped: 0
+    supportedFeatures:
+    - GatewayAddressEmpty
+    - GatewayBackendClientCertificate
+    - GatewayFrontendClientCertificateValidation
+    - GatewayFrontendClientCertificateValidationInsecureFallback
+    - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayPort8080
+    - GatewayStaticAddresses
+    - ListenerSet
+    - UDPRoute
+    unsupportedFeatures:
+    - GatewayInfrastructure
+  name: GATEWAY-UDP
+  summary: Core tests succeeded. Extended tests succeeded.
+- core:
+    result: success
+    statistics:
+      Failed: 0
+      Passed: 36
       Skipped: 0
   extended:
     result: success
@@ -68,15 +120,12 @@ profiles:
     - HTTPRouteRetryBackendTimeout
     - HTTPRouteRetryConnectionError
   name: GATEWAY-HTTP
-  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+  summary: Core tests succeeded. Extended tests succeeded.
 - core:
-    failedTests:
-    - GatewaySecretInvalidReferenceGrant
-    - GatewaySecretMissingReferenceGrant
-    result: failure
+    result: success
     statistics:
-      Failed: 2
-      Passed: 12
+      Failed: 0
+      Passed: 14
       Skipped: 0
   extended:
     result: success
@@ -97,15 +146,12 @@ profiles:
     unsupportedFeatures:
     - GatewayInfrastructure
   name: GATEWAY-GRPC
-  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+  summary: Core tests succeeded. Extended tests succeeded.
 - core:
-    failedTests:
-    - GatewaySecretInvalidReferenceGrant
-    - GatewaySecretMissingReferenceGrant
-    result: failure
+    result: success
     statistics:
-      Failed: 2
-      Passed: 16
+      Failed: 0
+      Passed: 18
       Skipped: 0
   extended:
     result: success
@@ -127,67 +173,4 @@ profiles:
     unsupportedFeatures:
     - GatewayInfrastructure
   name: GATEWAY-TCP
-  summary: Core tests failed with 2 test failures. Extended tests succeeded.
-- core:
-    failedTests:
-    - GatewaySecretInvalidReferenceGrant
-    - GatewaySecretMissingReferenceGrant
-    result: failure
-    statistics:
-      Failed: 2
-      Passed: 17
-      Skipped: 0
-  extended:
-    result: success
-    statistics:
-      Failed: 0
-      Passed: 14
-      Skipped: 0
-    supportedFeatures:
-    - GatewayAddressEmpty
-    - GatewayBackendClientCertificate
-    - GatewayFrontendClientCertificateValidation
-    - GatewayFrontendClientCertificateValidationInsecureFallback
-    - GatewayHTTPListenerIsolation
-    - GatewayHTTPSListenerDetectMisdirectedRequests
-    - GatewayPort8080
-    - GatewayStaticAddresses
-    - ListenerSet
-    - TLSRouteModeMixed
-    - TLSRouteModeTerminate
-    unsupportedFeatures:
-    - GatewayInfrastructure
-  name: GATEWAY-TLS
-  summary: Core tests failed with 2 test failures. Extended tests succeeded.
-- core:
-    failedTests:
-    - GatewaySecretInvalidReferenceGrant
-    - GatewaySecretMissingReferenceGrant
-    result: failure
-    skippedTests:
-    - UDPRoute
-    statistics:
-      Failed: 2
-      Passed: 16
-      Skipped: 1
-  extended:
-    result: success
-    statistics:
-      Failed: 0
-      Passed: 9
-      Skipped: 0
-    supportedFeatures:
-    - GatewayAddressEmpty
-    - GatewayBackendClientCertificate
-    - GatewayFrontendClientCertificateValidation
-    - GatewayFrontendClientCertificateValidationInsecureFallback
-    - GatewayHTTPListenerIsolation
-    - GatewayHTTPSListenerDetectMisdirectedRequests
-    - GatewayPort8080
-    - GatewayStaticAddresses
-    - ListenerSet
-    - UDPRoute
-    unsupportedFeatures:
-    - GatewayInfrastructure
-  name: GATEWAY-UDP
-  summary: Core tests failed with 2 test failures. Extended tests succeeded.
+  summary: Core tests succeeded. Extended tests succeeded.
