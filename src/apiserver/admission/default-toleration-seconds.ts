@@ -19,8 +19,8 @@ export interface TolerationDefaults {
  * time, since its pods are most likely running.
  */
 const REPLACEABLE: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 2 };
-/** A pod with a claim gains little by a quicker move, which waits for its volume. */
-const WITH_CLAIM: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 8 };
+/** Moving a volume costs a repair or a new attachment, so a pod with a claim waits a little longer. */
+const WITH_CLAIM: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 4 };
 /** A StatefulSet's pod cannot start elsewhere before its board has fenced itself: evicting it sooner gains nothing. */
 const FENCED: TolerationDefaults = { notReadySeconds: 30, unreachableSeconds: 60 };
 /** Upstream's, for Jobs, pods without an owner or with one that we do not know, and pods that are bound to their board. */

@@ -43,13 +43,13 @@ void t.test('only a pod that is replaced without loss leaves a silent board afte
     containers: [{ ...container, volumeMounts: [{ name: 'h', mountPath: '/h', readOnly }] }],
   });
   t.equal(await replica({}), 2);
-  t.equal(await replica({ volumes: claim }), 8);
+  t.equal(await replica({ volumes: claim }), 4);
   t.equal(await replica(folder(true)), 2);
   t.equal(await replica(folder(false)), 300);
   t.equal(await replica({ nodeName: 'w1' }), 300);
   t.equal(await replica({ nodeSelector: { 'kubernetes.io/hostname': 'w1' } }), 300);
   t.equal(await secondsOf({ metadata: of('StatefulSet'), spec: { containers } }), 60);
-  t.equal(await secondsOf({ metadata: of('StatefulSet'), spec: { containers, volumes: claim } }), 8);
+  t.equal(await secondsOf({ metadata: of('StatefulSet'), spec: { containers, volumes: claim } }), 4);
   t.equal(await secondsOf({ metadata: of('Job'), spec: { containers } }), 300);
   t.equal(await secondsOf({ spec: { containers } }), 300);
 });
