@@ -4,10 +4,15 @@ import { claimNamesOf } from '../../api/persistent-volume.ts';
 import { StatusError } from '../../api/status.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.ts';
 import { mountsBelow } from '../../host/mount.ts';
+import { SoleUse } from './sole-use.ts';
 import type { ClaimedVolume, MountedVolume, PersistentPlugin, VolumeHost, VolumePlugin } from './volume-plugin.ts';
 
 /** Volumes by way of a claim: asks the API which the claim has, and the plugin of that kind to mount it. */
 export function claimPlugin(host: VolumeHost, plugins: readonly PersistentPlugin[]): VolumePlugin {
+  const soleUse = new SoleUse(
+    host.rootDir,
+    plugins.map(({ name }) => name),
+  );
   return {
     name: 'kubernetes.io/persistent-claim',
     supports: (volume) => volume.persistentVolumeClaim !== undefined || volume.ephemeral !== undefined,
@@ -19,7 +24,10 @@ export function claimPlugin(host: VolumeHost, plugins: readonly PersistentPlugin
         const kind = Object.keys(spec).find((key) => typeof spec[key as keyof typeof spec] === 'object') ?? 'nothing';
         throw new StatusError('BadRequest', `volumes of the kind ${kind} are not supported by this kubelet`);
       }
-      const mounted = await plugin.setupVolume(pod, claimed, signal);
+      const mount = async (): Promise<string> => plugin.setupVolume(pod, claimed, signal);
+      const mounted = await (spec.accessModes?.includes('ReadWriteOncePod') === true
+        ? soleUse.mount(claimed.volume.metadata?.name ?? '', pod.metadata?.uid ?? '', mount)
+        : mount());
       const isDevice = isBlock(claimed.volume);
       return { name: volume.name, hostPath: mounted, readOnly: claimed.isReadOnly, isDevice };
     },
