@@ -2,7 +2,7 @@
  * A cluster's life, each event by the command that an owner types, with a claim's bytes compared. Minutes each. Without a name, it plays
  * the first two lines; `upgrade-plugs` and `refusals` need `npm run release -- x64`. A scene of the last line spends the rack: `npm run down` afterwards.
  *
- *   node test/rack/life.ts [move-house] [remove] [replace] [recover] [total-loss] [system] [weekly] [rotate]
+ *   node test/rack/life.ts [move-house] [remove] [replace] [recover] [total-loss] [system] [weekly] [shutdown] [rotate]
  *                          [upgrade-plugs] [removal-plugs] [restore-plugs] [refusals] [notify]
  *                          [grow | five | box]
  */

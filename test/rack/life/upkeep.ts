@@ -8,6 +8,7 @@ import {
   ALL,
   bramble,
   folder,
+  homeOfData,
   IN_LIFE,
   untilHealthy,
   untilMembers,
@@ -102,6 +103,21 @@ export const UPKEEP: Scenes = {
     await untilHealthy(ALL);
     await bramble('apply', await shelfFile({}), '--yes', '--hold', '1');
     await Promise.all(ALL.map(async (name) => rack.exec(name, ['rm', '-r', APT_CONF, '/srv/apt'])));
+  },
+  async shutdown() {
+    const sum = await writeData();
+    const switchOnAgain = async (boards: readonly string[]): Promise<void> => {
+      for (const board of boards) await until(`${board} is off`, async () => !(await rack.isPlugged(board)), WAIT);
+      await rack.plug(...boards);
+      await untilHealthy(ALL);
+    };
+    const board = await homeOfData();
+    await bramble('board', 'shutdown', board);
+    await switchOnAgain([board]);
+    await rack.kubectl(['uncordon', board]);
+    await bramble('shutdown', '--yes');
+    await switchOnAgain(ALL);
+    assert.equal(await readData(), sum);
   },
   async rotate() {
     const sum = await writeData();
