@@ -213,7 +213,7 @@ void t.test('IPv6 from switching it on to switching it off', { skip: LACKS_CNI, 
 
   await endWith();
   await agent('a', a, '192.168.7.1');
-  await eventually('the policy closes IPv6', () => !a.run('nft list ruleset ip6').includes('map'));
-  t.same(clean(), ['table ip6 bramble-policy\n', '', ''], 'switched off, nothing else stays');
+  await eventually('the tables of IPv6 go', () => a.run('nft list tables ip6') === '');
+  t.same(clean(), ['', '', ''], 'switched off, nothing stays on a board without an isolated pod');
   t.equal(await home.ask(a, 'fd00::9'), 'laptop fd00::1');
 });
