@@ -118,7 +118,7 @@ void t.test('IPv6 from switching it on to switching it off', { skip: LACKS_CNI, 
   t.equal(a.run('sysctl -n net.ipv6.conf.all.forwarding').trim(), '0');
   await endWithout();
   a.run('ip -6 route add default via fd00::9 proto ra');
-  const [endWith] = await Promise.all([
+  const [endWith, endOfB] = await Promise.all([
     agent('a', a, '192.168.7.1', PREFIX),
     agent('b', b, '192.168.7.2', PREFIX),
     agent('far', far, '172.16.0.4', PREFIX),
@@ -216,4 +216,9 @@ void t.test('IPv6 from switching it on to switching it off', { skip: LACKS_CNI, 
   await eventually('the tables of IPv6 go', () => a.run('nft list tables ip6') === '');
   t.same(clean(), ['', '', ''], 'switched off, nothing stays on a board without an isolated pod');
   t.equal(await home.ask(a, 'fd00::9'), 'laptop fd00::1');
+
+  await endOfB();
+  await agent('b', b, '192.168.7.2');
+  await eventually('the policy closes IPv6', () => !b.run('nft list ruleset ip6').includes('map'));
+  t.equal(b.run('nft list tables ip6'), 'table ip6 bramble-policy\n', 'a board with an isolated pod keeps IPv6 closed');
 });
