@@ -7,7 +7,7 @@ import { ensureBaseTree } from '../../src/rack/base-tree.ts';
 import { execOnBoard } from '../../src/rack/board-exec.ts';
 import { boardInit, plugBoard, pullBoard, waitForBoard } from '../../src/rack/board.ts';
 import { setBoardLink } from '../../src/rack/host-network.ts';
-import { kubectl } from '../../src/rack/kube-clients.ts';
+import { kubectl, waitForNodes } from '../../src/rack/kube-clients.ts';
 import { DEFAULT_OPTIONS, findBoard, planLayout } from '../../src/rack/layout.ts';
 import type { Layout } from '../../src/rack/layout.ts';
 import { provision } from '../../src/rack/provision.ts';
@@ -15,7 +15,7 @@ import { makeImages } from '../../src/rack/rack-images.ts';
 import { rackPaths } from '../../src/rack/rack-paths.ts';
 import type { RackPaths } from '../../src/rack/rack-paths.ts';
 import { readState } from '../../src/rack/rack-state.ts';
-import { storeMembers } from '../../src/rack/rack-status.ts';
+import { storeMembers, waitForVoters } from '../../src/rack/rack-status.ts';
 import type { RackState } from '../../src/rack/rack-state.ts';
 import { runningBoards, startBoards } from '../../src/rack/start-boards.ts';
 
@@ -51,7 +51,7 @@ const COMMAND_TIMEOUT_MS = 60_000;
  * Opens the rack that is up, or brings one up with the default options. It stays up for the next test: `down` is for
  * whoever ran the tests.
  *
- * @param needs `boards` is content with boards that Ansible has been to; `cluster` waits for all Nodes
+ * @param needs `boards` is content with boards that Ansible has been to; `cluster` waits for all Nodes and store members
  */
 export async function openRack(needs: 'boards' | 'cluster', signal: AbortSignal): Promise<Rack> {
   const paths = rackPaths(CHECKOUT);
@@ -63,6 +63,10 @@ export async function openRack(needs: 'boards' | 'cluster', signal: AbortSignal)
   if (now === undefined) throw new Error('the rack is up and has no state');
   const rack = rackOf(paths, now, signal);
   await rack.restore();
+  if (needs === 'boards') return rack;
+  // A board that the test before has plugged in answers by ssh some seconds before its parts serve.
+  await waitForVoters(paths, rack.layout, () => undefined, signal);
+  await waitForNodes(paths, rack.layout, () => undefined, signal);
   return rack;
 }
 
