@@ -32,8 +32,10 @@ export type CallBoard = (
 const NODE_USER = 'system:node:';
 const CONNECTIONS_MAX = 256;
 const HANDSHAKE_MS = 10_000;
-/** ChaCha20 first: a Pi 4 has no AES instructions. */
-const CIPHERS = 'TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
+/** AES only between two boards with instructions for it: a Pi 5 has them, and a Pi 4 has not. */
+const CIPHERS = /^(flags|Features)\s*:.* aes\b/m.test(readFileSync('/proc/cpuinfo', 'utf8'))
+  ? 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256'
+  : 'TLS_CHACHA20_POLY1305_SHA256';
 
 /** @param addressOf gives a board's address and port */
 export function boardCaller(

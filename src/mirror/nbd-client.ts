@@ -63,7 +63,7 @@ export class NbdClient {
     return this.#requests - this.#waiting.size;
   }
 
-  async read(offset: number, length: number): Promise<Buffer> {
+  read(offset: number, length: number): Promise<Buffer> {
     return this.#request(COMMAND.read, offset, length);
   }
 
@@ -86,8 +86,8 @@ export class NbdClient {
     return this.#error;
   }
 
-  async #request(command: number, offset: number, length: number, data?: Buffer): Promise<Buffer> {
-    if (this.#error !== undefined) throw this.#error;
+  #request(command: number, offset: number, length: number, data?: Buffer): Promise<Buffer> {
+    if (this.#error !== undefined) return Promise.reject(this.#error);
     const cookie = (this.#requests += 1);
     const header = Buffer.allocUnsafe(REQUEST_BYTES);
     header.writeUInt32BE(REQUEST_MAGIC, 0);

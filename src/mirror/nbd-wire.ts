@@ -1,6 +1,6 @@
 /** The part of the NBD protocol that both of our ends speak: fixed newstyle, one export, simple replies (NBD's doc/proto.md). */
 import type { Readable, Writable } from 'node:stream';
-import { countSpent } from './spent-buffers.ts';
+import { freeSpent } from './spent-buffers.ts';
 
 export const GREETING = Buffer.from('NBDMAGICIHAVEOPT');
 export const OPTION_MAGIC = GREETING.subarray(8);
@@ -22,7 +22,7 @@ const SLICE_BYTES = 128 * 1024;
 export type Parser = Generator<number, void, Buffer>;
 
 /**
- * Feeds a stream to a parser as the bytes arrive, with no promise and at most one copy for each step.
+ * Feeds a stream to a parser as the bytes arrive, with no promise and one copy for each step. The parser owns that copy.
  * Settles when the parser returns. @throws the parser's error, or Error when the stream ends first
  */
 export async function parse(stream: Readable, parser: Parser): Promise<void> {
@@ -34,12 +34,9 @@ export async function parse(stream: Readable, parser: Parser): Promise<void> {
   const take = (chunk: Buffer): void => {
     for (let at = 0; step.done !== true && (at < chunk.length || step.value === 0);) {
       const count = Math.min(step.value - filled, chunk.length - at);
-      const part = chunk.subarray(at, (at += count));
-      if (count < step.value) {
-        (gathered ??= Buffer.allocUnsafe(step.value)).set(part, filled);
-        if ((filled += count) < step.value) return;
-      }
-      const whole = gathered ?? part;
+      const whole = (gathered ??= Buffer.allocUnsafe(step.value));
+      whole.set(chunk.subarray(at, (at += count)), filled);
+      if ((filled += count) < step.value) return;
       gathered = undefined;
       filled = 0;
       step = parser.next(whole);
@@ -47,9 +44,9 @@ export async function parse(stream: Readable, parser: Parser): Promise<void> {
     if (step.done === true) resolve();
   };
   stream.on('data', (chunk: Buffer) => {
-    countSpent(chunk);
     try {
       take(chunk);
+      freeSpent(chunk);
     } catch (error) {
       step = { done: true, value: undefined };
       reject(error);
@@ -66,22 +63,23 @@ export async function parse(stream: Readable, parser: Parser): Promise<void> {
  * connection keeps a buffer of its largest write for good.
  */
 export function sender(stream: Writable): (header: Buffer, payload?: Buffer | void) => void {
-  const slices: Buffer[] = [];
-  let isSending = false;
-  const sendNext = (): void => {
-    const slice = stream.destroyed ? undefined : slices.shift();
-    isSending = slice !== undefined;
-    if (slice === undefined) slices.length = 0;
-    else stream.write(slice, sendNext);
+  const slices: { readonly bytes: Buffer; readonly isCopy?: true }[] = [];
+  let sending: (typeof slices)[number] | undefined;
+  const sendNext = (error?: Error | null): void => {
+    if (sending?.isCopy === true && !error) freeSpent(sending.bytes);
+    sending = stream.destroyed ? undefined : slices.shift();
+    if (sending === undefined) slices.length = 0;
+    else stream.write(sending.bytes, sendNext);
   };
   return (header, payload) => {
-    if (!payload) slices.push(header);
-    else if (payload.length < SLICE_BYTES) slices.push(Buffer.concat([header, payload]));
+    if (!payload) slices.push({ bytes: header });
+    else if (payload.length < SLICE_BYTES) slices.push({ bytes: Buffer.concat([header, payload]), isCopy: true });
     else {
-      slices.push(header);
-      for (let at = 0; at < payload.length; at += SLICE_BYTES) slices.push(payload.subarray(at, at + SLICE_BYTES));
+      slices.push({ bytes: header });
+      for (let at = 0; at < payload.length; at += SLICE_BYTES)
+        slices.push({ bytes: payload.subarray(at, at + SLICE_BYTES) });
     }
-    if (!isSending) sendNext();
+    if (sending === undefined) sendNext();
   };
 }
 

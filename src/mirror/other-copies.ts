@@ -95,12 +95,19 @@ export class OtherCopies implements ReadableLeg {
     return pair.link.read(offset, length);
   }
 
-  async write(offset: number, data: Buffer): Promise<void> {
-    await Promise.all(this.#peers.values().map(async (peer) => peer.write(offset, data)));
+  write(offset: number, data: Buffer): Promise<void> {
+    return this.#onAll((peer) => peer.write(offset, data));
   }
 
-  async flush(): Promise<void> {
-    await Promise.all(this.#peers.values().map(async (peer) => peer.flush()));
+  flush(): Promise<void> {
+    return this.#onAll((peer) => peer.flush());
+  }
+
+  /** Most volumes have one other copy, and each promise here adds to the time of every fsync. */
+  #onAll(work: (peer: PeerCopy) => Promise<void>): Promise<void> {
+    const begun: Promise<void>[] = [];
+    for (const peer of this.#peers.values()) begun.push(work(peer));
+    return begun.length === 1 && begun[0] !== undefined ? begun[0] : Promise.all(begun).then(() => undefined);
   }
 
   #peer(board: string): PeerCopy {

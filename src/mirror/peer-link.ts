@@ -55,15 +55,15 @@ export class PeerLink implements Link {
     this.ended = nbd.ended;
   }
 
-  async read(offset: number, length: number): Promise<Buffer> {
+  read(offset: number, length: number): Promise<Buffer> {
     return this.#watched(this.#nbd.read(offset, length));
   }
 
-  async write(offset: number, data: Buffer): Promise<void> {
+  write(offset: number, data: Buffer): Promise<void> {
     return this.#watched(this.#nbd.write(offset, data));
   }
 
-  async flush(): Promise<void> {
+  flush(): Promise<void> {
     return this.#watched(this.#nbd.flush());
   }
 
@@ -85,7 +85,7 @@ export class PeerLink implements Link {
     return ask(this.#context, this.#board, { ...request, ...this.#names }, timeoutMs);
   }
 
-  async #watched<T>(request: Promise<T>): Promise<T> {
+  #watched<T>(request: Promise<T>): Promise<T> {
     if (!this.#isWatching) void this.#watch().catch((error: Error) => this.#nbd.close(error));
     return request;
   }

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { exec } from '../host/exec.ts';
 import { PIECE_BYTES, type Range } from './block-set.ts';
 import { DiskError, type NbdClient } from './nbd-client.ts';
+import { freeSpent } from './spent-buffers.ts';
 
 /** So much of an image is hashed for one request: a few seconds of a card. */
 export const STRETCH_BYTES = 64 * PIECE_BYTES;
@@ -44,6 +45,9 @@ export async function pieceHashes(image: string, connect: () => NbdClient, range
   return hashes;
 }
 
+/** Frees the piece. */
 function hashOf(piece: Buffer): string {
-  return hash('sha256', piece, 'base64');
+  const digest = hash('sha256', piece, 'base64');
+  freeSpent(piece);
+  return digest;
 }

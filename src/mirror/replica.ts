@@ -9,7 +9,7 @@ import type { Range } from './block-set.ts';
 import type { CopyFiles } from './copy-files.ts';
 import type { MirrorContext } from './mirror-context.ts';
 import { pieceHashes, STRETCH_BYTES } from './piece-hashes.ts';
-import { countSpent } from './spent-buffers.ts';
+import { freeSpent } from './spent-buffers.ts';
 import { StorageDaemon } from './storage-daemon.ts';
 
 /** The copy when the loan begins. */
@@ -94,12 +94,12 @@ export class Replica {
 /** As pipe(), but the TLS records of a large write that have arrived together go on in one system call. */
 function forward(from: Duplex, to: Duplex): void {
   from.on('data', (chunk: Buffer) => {
-    countSpent(chunk);
     if (chunk.length >= RECORD_BYTES && to.writableCorked === 0) {
       to.cork();
       setImmediate(() => to.uncork());
     }
-    if (!to.write(chunk) && to.writableLength > BACKLOG_BYTES_MAX) from.pause();
+    const isTaken = to.write(chunk, (error) => error ?? freeSpent(chunk));
+    if (!isTaken && to.writableLength > BACKLOG_BYTES_MAX) from.pause();
   });
   to.on('drain', () => from.resume());
   from.resume();

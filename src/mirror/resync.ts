@@ -2,6 +2,7 @@ import { type BlockSet, PIECE_BYTES, type Range } from './block-set.ts';
 import type { PeerCopy } from './peer-copy.ts';
 import type { CompareOptions } from './compare.ts';
 import { pieceHashes, stretchesOf, UNREADABLE } from './piece-hashes.ts';
+import { freeSpent } from './spent-buffers.ts';
 
 /** What one resync works with. */
 export interface ResyncOptions extends CompareOptions {
@@ -68,7 +69,9 @@ async function send({ link, connect }: ResyncOptions, ranges: IterableIterator<R
   let sent = 0;
   const work = async (): Promise<void> => {
     for (const { offset, length } of ranges) {
-      await link.write(offset, await reader.read(offset, length));
+      const data = await reader.read(offset, length);
+      await link.write(offset, data);
+      freeSpent(data);
       sent += length;
     }
   };

@@ -1,14 +1,10 @@
-const SPENT_BYTES_MAX = 2 * 2 ** 20;
-
-let spentBytes = 0;
+/** Smaller ones come from Node's pool, or are not worth the call. */
+const BYTES_MIN = 8 * 1024;
 
 /**
- * Counts the bytes that a socket has delivered, and frees their buffers soon. V8 alone lets some 30 MB of them gather, and malloc
- * never gives such a heap back. Needs --expose-gc, and does nothing without.
+ * Frees a buffer that nobody will read again, and leaves it empty; a view of a larger one stays. V8 alone lets some 30 MB of them
+ * gather, and malloc never gives such a heap back.
  */
-export function countSpent({ length }: Buffer): void {
-  spentBytes += length;
-  if (spentBytes < SPENT_BYTES_MAX) return;
-  spentBytes = 0;
-  globalThis.gc?.({ type: 'minor', execution: 'sync' });
+export function freeSpent({ buffer, length }: Buffer): void {
+  if (length >= BYTES_MIN && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { access, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { limitDirtyPages, unlimitDirtyPages } from '../host/dirty-limit.ts';
 import { exec, execAny } from '../host/exec.ts';
 import { readMounts, unmountBelow } from '../host/mount.ts';
@@ -21,6 +21,8 @@ const MOUNT_OPTIONS = { write: ['', 'errors=remount-ro'], read: ['--read-only', 
 const GROW_UNMOUNTED = 'e2fsck -fp "$0"; [ $? -le 1 ] && resize2fs "$0"';
 /** A file that is there while the volume is mounted, and nobody freezes or unmounts it. */
 const STEADY = 'steady';
+/** The daemon keeps a buffer of its largest request for good: 1 MiB for each volume, without this limit. */
+const REQUEST_KIB = 256;
 const CAP_SYS_RESOURCE = 1n << 24n;
 
 /**
@@ -63,6 +65,7 @@ export class VolumeMount {
       await limitDirtyPages(device).catch((error: unknown) =>
         this.#log.warn('a volume has no limit on dirty pages, and can deadlock when memory is short', { error }),
       );
+      await limitRequests(device, REQUEST_KIB);
       if (growth !== undefined && isOnline) await exec(['resize2fs', device], SLOW).catch(growth.onFailure);
       await exec(['mkdir', '--parents', '--mode=0777', data], SLOW);
       await this.#setSteady(true);
@@ -141,8 +144,15 @@ export async function releaseMounts(dir: string): Promise<void> {
     if (type !== 'ext4' || !`${path}/`.startsWith(`${dir}/`)) continue;
     await execAny(['fsfreeze', '--unfreeze', path]);
     await unlimitDirtyPages(source);
+    await limitRequests(source, 0);
   }
   await unmountBelow(dir);
+}
+
+/** Never rejects: the limit only saves memory. @param kib 0 takes it back, for the device's next user */
+async function limitRequests(loopDevice: string, kib: number): Promise<void> {
+  const setting = `/sys/class/block/${basename(loopDevice)}/queue/max_sectors_kb`;
+  await writeFile(setting, String(kib)).catch(() => undefined);
 }
 
 async function mayResizeOnline(): Promise<boolean> {

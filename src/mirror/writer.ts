@@ -18,6 +18,7 @@ import { SessionRecord } from './session-record.ts';
 import { type Snapshot, snapshotFolder, takeSnapshot } from './snapshot.ts';
 import { daemonFiles, StorageDaemon } from './storage-daemon.ts';
 import { clearDaemonFolder, VolumeMount } from './volume-mount.ts';
+import { WriteBehind } from './write-behind.ts';
 
 export interface WriterOptions {
   readonly context: MirrorContext;
@@ -48,6 +49,8 @@ export class Writer {
   readonly #dir: string;
   readonly #mount: VolumeMount;
   readonly #record: SessionRecord;
+  /** The way of the daemon's requests to `others`. */
+  readonly #behind: WriteBehind;
   readonly #ended = new AbortController();
   #daemon: StorageDaemon | undefined;
   /** Open for flushes, which the daemon leaves to this process. */
@@ -68,9 +71,10 @@ export class Writer {
       files,
       bytes,
       connect: () => this.#mustDaemon().connect(bytes),
-      quiet: async <T>(work: () => Promise<T>) => this.#mount.quiet(work),
+      quiet: async <T>(work: () => Promise<T>) => this.#mount.quiet(async () => this.#behind.arrived().then(work)),
     };
     this.others = new OtherCopies({ context, volume, identity, record: this.#record, own, ended });
+    this.#behind = new WriteBehind(this.others);
   }
 
   /** Set once nothing can be written any more. */
@@ -161,7 +165,7 @@ export class Writer {
     await this.#mount.unmount();
     this.#isStopping = true;
     if (!(await this.#daemon.stop())) return false;
-    await Promise.all([this.others.flush(), this.#options.files.sync()]);
+    await Promise.all([this.#behind.flush(), this.#options.files.sync()]);
     return true;
   }
 
@@ -189,7 +193,7 @@ export class Writer {
 
   /** Lets the daemon connect once. The leg flushes our image too: QEMU would flush one disk after the other. */
   async #offerLeg(): Promise<void> {
-    const { others } = this;
+    const others = this.#behind;
     const image = (this.#image = await open(this.#options.files.image, 'r'));
     const flushOwn = async (): Promise<void> =>
       image.datasync().catch((error: unknown) => {

@@ -109,7 +109,7 @@ export async function startShelf(
   await build({ entryPoints, outfile: program, bundle: true, format: 'esm', platform: 'node', banner });
   const port = await freePort();
   const PATH = `${await writeQemu(join(cluster.folder, 'bin'))}:${process.env['PATH']}`;
-  const env = { ...process.env, ...ALLOCATOR, PATH, NODE_COMPILE_CACHE: join(cluster.folder, 'compiled') };
+  const env = { ...ALLOCATOR, PATH, NODE_COMPILE_CACHE: join(cluster.folder, 'compiled') };
   const dirOf = (board: string): string => join(cluster.folder, board);
   const client = clientAs(cluster, cluster.admin);
   const hostOf = (board: string): string => `127.0.0.${names.indexOf(board) + 1}`;
