@@ -51,6 +51,10 @@ export function engineFiles(
     `tune.bufsize ${headerBytes + REWRITE_BYTES}`,
     `tune.maxrewrite ${REWRITE_BYTES}`,
     'tune.http.maxhdr 512',
+    // A thread keeps 512 KiB at hand by default, which is twelve buffers of this size. Getting others costs a tenth of a request.
+    '.if version_atleast(3.0)',
+    `tune.memory.hot-size ${2 << 20}`,
+    '.endif',
     `lua-load ${config.file(ENGINE_SCRIPT, 'lua')}`,
   ]);
   config.section('ring access', ['format raw', 'maxlen 1024', `size ${ACCESS_LOG_BYTES}`]);
