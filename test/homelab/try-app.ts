@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { inLanes } from '../../src/process/in-lanes.ts';
 import { type App, manifestOf } from './apps.ts';
 import type { Home } from './home.ts';
 
@@ -127,13 +128,4 @@ function inGroups<T>(all: readonly T[], size: number): readonly (readonly T[])[]
   return Array.from({ length: Math.ceil(all.length / size) }, (_, index) =>
     all.slice(index * size, (index + 1) * size),
   );
-}
-
-/** Does this with each of `all`, so many at a time. */
-async function inLanes<T>(lanes: number, all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {
-  const waiting = all.values();
-  const lane = async (): Promise<void> => {
-    for (const one of waiting) await act(one);
-  };
-  await Promise.all(Array.from({ length: lanes }, lane));
 }

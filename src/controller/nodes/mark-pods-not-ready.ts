@@ -3,6 +3,7 @@ import { isPodReady } from '../../api/pod-facts.ts';
 import { ignoring } from '../../api/status.ts';
 import { rfc3339 } from '../../api/time.ts';
 import { pods } from '../../client/resources.ts';
+import { inLanes } from '../../process/in-lanes.ts';
 import type { ControllerContext } from '../controller.ts';
 
 /** Requests under way together: the store writes them as one, and a board of a hundred pods is out of Services soon. */
@@ -14,11 +15,7 @@ export async function markPodsNotReady(
   all: readonly Pod[],
   signal: AbortSignal,
 ): Promise<void> {
-  const left = all.filter(isPodReady).values();
-  const work = async (): Promise<void> => {
-    for (const pod of left) await markNotReady(context, pod, signal);
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await inLanes(AT_ONCE, all.filter(isPodReady), async (pod) => markNotReady(context, pod, signal));
 }
 
 async function markNotReady({ client, clock }: ControllerContext, pod: Pod, signal: AbortSignal): Promise<void> {

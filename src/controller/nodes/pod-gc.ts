@@ -3,6 +3,7 @@ import type { Node, Pod } from '../../api/objects.ts';
 import { ignoring, isReason } from '../../api/status.ts';
 import { disruptPod } from '../../client/disrupt-pod.ts';
 import { nodes, pods } from '../../client/resources.ts';
+import { inLanes } from '../../process/in-lanes.ts';
 import { pause } from '../../process/pause.ts';
 import type { Runnable } from '../../process/run-together.ts';
 import { readyStatus } from './node-health.ts';
@@ -17,6 +18,8 @@ const PERIOD_MS = 20_000;
 const QUARANTINE_MS = 40_000;
 /** Ended pods kept for people to look at (upstream's --terminated-pod-gc-threshold). */
 const TERMINATED_MAX = 12_500;
+/** Each deletion sets other controllers to work, and a single lane would wait behind all of that. */
+const AT_ONCE = 8;
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 /** Deletes pods that no kubelet will ever delete: of Nodes that are gone, never bound, or out of service; and old ended ones. */
@@ -46,11 +49,11 @@ export const createPodGarbageCollector: CreateController = (context): Runnable =
       if (node !== undefined) missing.delete(name);
       else if (!missing.has(name)) missing.set(name, nowMs);
     }
-    for (const pod of all) {
+    await inLanes(AT_ONCE, all, async (pod) => {
       const sinceMs = missing.get(pod.spec?.nodeName ?? '');
       const isHomeless = sinceMs !== undefined && nowMs - sinceMs >= QUARANTINE_MS;
       await each(pod, collectPod(pod, isHomeless, signal), signal);
-    }
+    });
     const ended = all.filter((pod) => isPodTerminal(pod) && !isDeleting(pod));
     const oldest = ended.toSorted((a, b) => textOrder(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp));
     for (const pod of oldest.slice(0, Math.max(0, ended.length - TERMINATED_MAX)))

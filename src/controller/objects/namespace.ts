@@ -98,8 +98,8 @@ async function emptyOf(
       ignoring('NotFound', 'MethodNotAllowed')(error);
       return { items: [], metadata: {} };
     });
-  const { items } = await list();
-  if (items.length === 0) return undefined;
+  let remaining = await list();
+  const { items } = remaining;
   if (items.some((one) => !isDeleting(one))) {
     if (verbs.includes('deletecollection')) {
       const root = resource.group === '' ? `/api/${resource.version}` : `/apis/${resource.group}/${resource.version}`;
@@ -111,8 +111,8 @@ async function emptyOf(
         await client
           .delete(resource, { namespace, name }, { propagationPolicy: 'Background', preconditions: { uid }, signal })
           .catch(ignoring('NotFound', 'Conflict'));
+    remaining = await list();
   }
-  const remaining = await list();
   if (remaining.items.length === 0) return undefined;
   const finalizers = remaining.items.flatMap((object) => object.metadata?.finalizers ?? []);
   const count = remaining.items.length + (remaining.metadata.remainingItemCount ?? 0);

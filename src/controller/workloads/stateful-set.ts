@@ -10,6 +10,7 @@ import { persistentVolumeClaims, persistentVolumes, pods, statefulSets } from '.
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController } from '../controller.ts';
+import { isNamespaceTerminating } from '../objects/namespace-terminating.ts';
 import { slowStart } from './create-pods.ts';
 import { OwnedPods } from './owned-pods.ts';
 import { RevisionHistory } from './revision-history.ts';
@@ -130,7 +131,8 @@ class StatefulSetSync {
       await this.#ownClaims(set, created, signal);
     } catch (error) {
       signal.throwIfAborted();
-      if (!isReason(error, 'AlreadyExists')) owned.tell(set, { verb: 'Create', name, failure: errorText(error) });
+      if (!isReason(error, 'AlreadyExists') && !isNamespaceTerminating(error))
+        owned.tell(set, { verb: 'Create', name, failure: errorText(error) });
       throw error;
     }
   }
@@ -170,7 +172,7 @@ class StatefulSetSync {
         signal.throwIfAborted();
         if (isReason(error, 'AlreadyExists')) continue;
         const message = `Create ${about.replace(' Pod', ' for Pod')} failed error: ${errorText(error)}`;
-        this.#owned.record(set, 'Warning', 'FailedCreate', message);
+        if (!isNamespaceTerminating(error)) this.#owned.record(set, 'Warning', 'FailedCreate', message);
         throw error;
       }
     }

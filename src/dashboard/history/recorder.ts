@@ -5,6 +5,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { createInformer, type Informer } from '../../client/informer.ts';
 import { runReflector } from '../../client/reflector.ts';
 import { coreEvents, leases, nodes } from '../../client/resources.ts';
+import { inLanes } from '../../process/in-lanes.ts';
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
 import { pause } from '../../process/pause.ts';
@@ -64,17 +65,14 @@ export class Recorder {
   async sample(signal: AbortSignal): Promise<Record<string, BoardMetrics>> {
     const { record, clock } = this.#options;
     const found = new Map<string, BoardMetrics>();
-    const left = this.nodes.filter((node) => isConditionTrue(node, 'Ready')).values();
-    const work = async (): Promise<void> => {
-      for (const { metadata, status } of left) {
-        const name = metadata?.name ?? '';
-        const metrics = await this.#reader.read(name, parseMilli(status?.capacity?.['cpu'] ?? 1) / 1000, signal);
-        if (metrics === undefined) continue;
-        found.set(name, metrics);
-        record.put(name, clock.nowMs(), metrics);
-      }
-    };
-    await Promise.all(Array.from({ length: READS_MAX }, work));
+    const ready = this.nodes.filter((node) => isConditionTrue(node, 'Ready'));
+    await inLanes(READS_MAX, ready, async ({ metadata, status }) => {
+      const name = metadata?.name ?? '';
+      const metrics = await this.#reader.read(name, parseMilli(status?.capacity?.['cpu'] ?? 1) / 1000, signal);
+      if (metrics === undefined) return;
+      found.set(name, metrics);
+      record.put(name, clock.nowMs(), metrics);
+    });
     return Object.fromEntries(found);
   }
 
