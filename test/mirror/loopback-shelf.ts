@@ -72,8 +72,15 @@ interface ShelfOptions {
   readonly addresses?: Readonly<Record<string, string>>;
 }
 
-/** As in systemd/bramble-mirror.service and src/board/parts.ts. */
-export const NODE_FLAGS = ['--expose-gc', '--max-semi-space-size=2', '--max-old-space-size=100', '--no-opt'];
+/** As in systemd/bramble-mirror.service, src/main.ts and src/board/parts.ts. */
+export const NODE_FLAGS = [
+  '--expose-gc',
+  '--max-semi-space-size=2',
+  '--max-old-space-size=100',
+  '--no-sparkplug',
+  '--no-parallel-scavenge',
+  '--no-opt',
+];
 
 const ALLOCATOR = { MALLOC_ARENA_MAX: '2', MALLOC_TRIM_THRESHOLD_: '131072' };
 
