@@ -27,5 +27,9 @@ export async function readObject(
   }
   const { item } = await core.storage.get(key, signal);
   if (item === null) throw notFound(view.resource, name);
-  return view.loaded(item, signal);
+  // The cache's object may have its answer encoded already.
+  const known = core.caches.at(view.prefix, key, item.revision);
+  if (known === undefined) return view.loaded(item, signal);
+  await view.load([known], signal);
+  return known;
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../process/clock.ts';
 import type { Log } from '../../process/log.ts';
+import type { CachedObject } from '../storage/cached-object.ts';
 import type { Storage } from '../storage/storage.ts';
 import { WatchCache } from './watch-cache.ts';
 
@@ -44,6 +45,12 @@ export class WatchCaches {
   /** Ends the watches of a kind whose form has changed: clients take them up anew. */
   endReaders(prefix: string): void {
     this.#caches.get(prefix)?.endReaders();
+  }
+
+  /** The cache's own object of this key, if a cache has been begun and has that revision of it. */
+  at(prefix: string, key: string, revision: number): CachedObject | undefined {
+    const object = this.#caches.get(prefix)?.get(key);
+    return object?.revision === revision ? object : undefined;
   }
 
   /** How many objects are known below a prefix; 0 while nobody has asked for them. */
