@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { storeMembers } from '../../src/rack/rack-status.ts';
-import { IS_LONG } from '../runner/long.ts';
+import { IS_LONG, ONLY_LONG } from '../runner/long.ts';
 import { openRack, type Rack, stopwatch, until } from './harness.ts';
 import { aliveSince } from './heartbeats.ts';
 import { type Answer, askService, RequestStream } from './request-stream.ts';
@@ -182,33 +182,37 @@ void t.test('2. a worker with pods behind a Service: the Service leaves it, and 
   t.ok(isMet());
 });
 
-void t.test('3. all boards at once, and back: the same objects, the same Service, no hand', LONG, async (t) => {
-  const recovered: number[] = [];
-  for (let round = 0; round < ROUNDS; round += 1) {
-    await rack.kubectl(['apply', '-f', '-'], HELLO);
-    await rack.kubectl(['rollout', 'status', 'deployment/hello', '--timeout=60s']);
-    const read = async (): Promise<string> =>
-      rack.kubectl([
-        'get',
-        'deployments,services,configmaps,replicasets',
-        '-o',
-        'jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid}{"\\n"}{end}',
-      ]);
-    const before = await read();
-    await rack.pull(...rack.layout.boards.map(({ name }) => name));
-    const [elapsed, pluggedMs] = [stopwatch(), Date.now()];
-    await rack.plug(...rack.layout.boards.map(({ name }) => name));
-    t.comment(`boards had booted after ${elapsed()} ms`);
-    await until('the Service answers again', async () => (await ask(1_000)).page, { timeoutMs: 120_000, signal });
-    t.comment(`the Service answered again after ${elapsed()} ms`);
-    await aliveSince(rack, pluggedMs, 90_000, signal);
-    await allServe(60_000);
-    await rack.kubectl(['rollout', 'status', 'deployment/hello', '--timeout=60s']);
-    recovered.push(elapsed());
-    t.equal(await read(), before);
-  }
-  say(t, 'all Nodes and pods Ready after all plugs', recovered);
-});
+void t.test(
+  '3. all boards at once, and back: the same objects, the same Service, no hand',
+  { ...LONG, ...ONLY_LONG },
+  async (t) => {
+    const recovered: number[] = [];
+    for (let round = 0; round < ROUNDS; round += 1) {
+      await rack.kubectl(['apply', '-f', '-'], HELLO);
+      await rack.kubectl(['rollout', 'status', 'deployment/hello', '--timeout=60s']);
+      const read = async (): Promise<string> =>
+        rack.kubectl([
+          'get',
+          'deployments,services,configmaps,replicasets',
+          '-o',
+          'jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid}{"\\n"}{end}',
+        ]);
+      const before = await read();
+      await rack.pull(...rack.layout.boards.map(({ name }) => name));
+      const [elapsed, pluggedMs] = [stopwatch(), Date.now()];
+      await rack.plug(...rack.layout.boards.map(({ name }) => name));
+      t.comment(`boards had booted after ${elapsed()} ms`);
+      await until('the Service answers again', async () => (await ask(1_000)).page, { timeoutMs: 120_000, signal });
+      t.comment(`the Service answered again after ${elapsed()} ms`);
+      await aliveSince(rack, pluggedMs, 90_000, signal);
+      await allServe(60_000);
+      await rack.kubectl(['rollout', 'status', 'deployment/hello', '--timeout=60s']);
+      recovered.push(elapsed());
+      t.equal(await read(), before);
+    }
+    say(t, 'all Nodes and pods Ready after all plugs', recovered);
+  },
+);
 
 void t.test('4. each control board in turn, under load', LONG, async (t) => {
   const gaps: number[] = [];

@@ -27,6 +27,7 @@ const ENV = {
   PATH: `${debianBin('trixie')}:${process.env['PATH']}`,
   NODE_COMPILE_CACHE: join(import.meta.dirname, '../../node_modules/.cache/compiled'),
 };
+const PRELOAD = `--import=${join(import.meta.dirname, 'untracked-promises.ts')}`;
 /** A file that hangs must not hold up the run for ever. */
 const FILE_MAX_MS = 900_000;
 
@@ -82,7 +83,7 @@ function titled(name: string, stage: Stage): Stage {
 
 async function runFile(path: string, niceness: number, tally: Tally): Promise<void> {
   const startMs = performance.now();
-  const { code, stdout, stderr } = await run(['nice', '-n', String(niceness), process.execPath, path]);
+  const { code, stdout, stderr } = await run(['nice', '-n', String(niceness), process.execPath, PRELOAD, path]);
   const { passed, failed, skipped, shown } = readTap(stdout, code);
   tally.seconds.set(path, (performance.now() - startMs) / 1000);
   const failure = [`FAILED ${path}`, ...shown, ...stderr.split('\n').slice(-40)];
