@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { PersistentVolume, Pod } from '../../api/objects.ts';
 import { StatusError } from '../../api/status.ts';
-import { exec, execAny } from '../../host/exec.ts';
 import { iscsiDisk, iscsiTargetOf, loginIscsi, logoutUnused } from '../../host/iscsi.ts';
 import { bindMount, mountFileSystem, readMounts } from '../../host/mount.ts';
 import { mountOnce, unmountVolume } from './mounted-directory.ts';
 import { Turns } from '../../process/turns.ts';
+import { prepareDisk } from './prepare-disk.ts';
 import { volumeDirectory } from './volume-directory.ts';
 import { giveVolumeToGroup } from './volume-ownership.ts';
 import type { PersistentPlugin, VolumeHost, VolumePlugin } from './volume-plugin.ts';
@@ -14,11 +14,6 @@ const ISCSI = 'kubernetes.io/iscsi';
 /** How long the kernel may take to find the disks of a target. */
 const DISK_LOOKS = 100;
 const DISK_LOOK_MS = 200;
-/** blkid's code when there is nothing it knows on a disk. */
-const BLANK = 2;
-/** fsck has found errors that it does not mend by itself; lower codes are harmless. */
-const DAMAGED = 4;
-const FORMAT_MS = 10 * 60_000;
 
 type Source = NonNullable<NonNullable<PersistentVolume['spec']>['iscsi']>;
 
@@ -115,17 +110,4 @@ export function iscsiPlugin(host: VolumeHost): VolumePlugin & PersistentPlugin {
       });
     },
   };
-}
-
-/** Formats a disk on which nothing is, and mends one that was in use when a plug was pulled. */
-async function prepareDisk(disk: string, type: string, isReadOnly: boolean): Promise<void> {
-  const { code, stderr } = await execAny(['blkid', '-p', '-s', 'TYPE', '-s', 'PTTYPE', '-o', 'export', disk]);
-  if (code !== 0 && code !== BLANK) throw new Error(`cannot tell what is on ${disk}: ${stderr.trim()}`);
-  if (isReadOnly) return;
-  const options = { timeoutMs: FORMAT_MS };
-  if (code === BLANK) await exec([`mkfs.${type}`, ...(type.startsWith('ext') ? ['-F', '-m0'] : []), disk], options);
-  const checked = await execAny(['fsck', '-a', disk], options);
-  if (checked.code !== DAMAGED) return;
-  const words = checked.stdout.trim().split('\n').at(-1) ?? '';
-  throw new StatusError('InternalError', `fsck found errors on ${disk} that a person must mend: ${words}`);
 }

@@ -1,23 +1,26 @@
 import { realpath, stat } from 'node:fs/promises';
 import { VOLUME_NODE } from '../../api/local-volume.ts';
 import { StatusError } from '../../api/status.ts';
-import { bindMount } from '../../host/mount.ts';
+import { bindMount, mountFileSystem, readMounts } from '../../host/mount.ts';
 import { mustAnswer } from '../../host/remote-mount.ts';
+import { Turns } from '../../process/turns.ts';
 import { ensure } from './host-path.ts';
 import { mountOnce, unmountVolume } from './mounted-directory.ts';
+import { prepareDisk } from './prepare-disk.ts';
 import { volumeDirectory } from './volume-directory.ts';
 import type { PersistentPlugin, VolumeHost } from './volume-plugin.ts';
 import { giveVolumeToGroup } from './volume-ownership.ts';
 
 const LOCAL = 'kubernetes.io/local-volume';
 
-/** A folder of this board's disk that belongs to a claim (pkg/volume/local). */
+/** A folder or a disk of this board that belongs to a claim; a blank disk is formatted (pkg/volume/local). */
 export function localVolumePlugin(host: VolumeHost): PersistentPlugin {
+  const turns = new Turns();
   return {
     name: LOCAL,
     supportsVolume: ({ local }) => local !== undefined,
-    async setupVolume(pod, { volume, isReadOnly }) {
-      const source = volume.spec?.local?.path ?? '';
+    async setupVolume(pod, { volume, isReadOnly }, signal) {
+      const { path: source = '', fsType } = volume.spec?.local ?? {};
       await mustAnswer(source);
       if (volume.spec?.volumeMode === 'Block') return blockDevice(source);
       const path = volumeDirectory(host.rootDir, pod, LOCAL, volume.metadata?.name ?? '');
@@ -25,6 +28,16 @@ export function localVolumePlugin(host: VolumeHost): PersistentPlugin {
         const folder = await realpath(source).catch(() => {
           throw new StatusError('NotFound', `path "${source}" does not exist`);
         });
+        if ((await stat(folder)).isBlockDevice()) {
+          const disk = { type: fsType || 'ext4', source: folder, path, options: volume.spec?.mountOptions ?? [] };
+          await turns.run(folder, async () => {
+            const isInUse = (await readMounts()).some((one) => one.source === folder);
+            if (!isInUse) await prepareDisk(folder, disk.type, isReadOnly);
+            await mountFileSystem(disk, signal);
+          });
+          if (!isReadOnly) await giveVolumeToGroup(path, pod);
+          return;
+        }
         // Bramble's own folders are given to the group once: PostgreSQL and sshd refuse files that the group may write.
         const policy = volume.metadata?.labels?.[VOLUME_NODE] === undefined ? 'Always' : 'OnRootMismatch';
         // What is mounted passes for ready, also after a restart in between.

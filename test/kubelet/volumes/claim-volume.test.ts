@@ -67,6 +67,23 @@ void t.test('a folder of the class local keeps the modes that its database has s
   t.equal(await modeAfterStart(podWith(POD.spec?.volumes ?? [], { securityContext })), 0o770);
 });
 
+void t.test('a blank disk of the board is formatted once, and keeps its files', skip, async (t) => {
+  const { world, folder } = await open(t);
+  await exec(['truncate', '--size=16M', join(folder, 'image')]);
+  const disk = (await exec(['losetup', '--find', '--show', join(folder, 'image')])).stdout.trim();
+  t.teardown(async () => exec(['losetup', '--detach', disk]));
+  const body = { spec: { local: { path: disk } } };
+  await world.host.client.patch(persistentVolumes, { namespace: '', name: 'v' }, { type: 'merge', body });
+  const start = async (): Promise<string> =>
+    (await createPodVolumes(world.host).setupPod(POD, signal)).get('d')?.hostPath ?? '';
+  const path = await start();
+  await writeFile(join(path, 'letter'), 'dear');
+  t.equal((await stat(path)).gid, 2000);
+  await createPodVolumes(world.host).teardownPod('uid-1', signal);
+  t.same(await mountsBelow(path), []);
+  t.equal(await readFile(join(await start(), 'letter'), 'utf8'), 'dear');
+});
+
 void t.test('a claim that is not bound is waited for', skip, async (t) => {
   const { world } = await open(t, 'Pending');
   await t.rejects(
