@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ResourceQuota, UnknownObject } from '../../api/objects.ts';
+import type { Pod, ResourceQuota, UnknownObject } from '../../api/objects.ts';
 import { addUsage, countedBy, pickUsage, quotaMatches, type Usage, usageOf } from '../../api/quota-usage.ts';
 import { ignoring } from '../../api/status.ts';
 import { resourceQuotas } from '../../client/resources.ts';
@@ -91,5 +91,8 @@ function countUsage(
 function isLess(resource: string, before: UnknownObject, now: UnknownObject | undefined, nowMs: number): boolean {
   if (now === undefined) return true;
   if (resource !== 'pods' && resource !== 'services' && resource !== 'persistentvolumeclaims') return false;
+  // A deadline moves a pod out of the scope NotTerminating.
+  const [had, has] = [before, now].map((one) => (one as Pod).spec?.activeDeadlineSeconds !== undefined);
+  if (had !== has) return true;
   return !isDeepStrictEqual(usageOf(resource, before, nowMs), usageOf(resource, now, nowMs));
 }

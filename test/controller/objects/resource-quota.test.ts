@@ -46,3 +46,17 @@ void t.test('a quota says what its namespace uses, and gives back what goes', as
     used: { pods: '1', 'requests.cpu': '500m', 'count/configmaps': '0', resourcequotas: '1' },
   });
 });
+
+void t.test('a pod that gets a deadline leaves the scope NotTerminating', async (t) => {
+  const cluster = startCluster(t, [createResourceQuotaController]);
+  const { client } = cluster;
+  const metadata = { namespace: NAMESPACE, name: 'a' };
+  await client.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [{ name: 'c' }] } });
+  const spec = { hard: { pods: '5' }, scopes: ['NotTerminating' as const] };
+  await client.create(resourceQuotas, { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec });
+  const used = async (): Promise<unknown> =>
+    cluster.settle().then(async () => (await client.get(resourceQuotas, NAMESPACE, 'a')).status?.used);
+  t.same(await used(), { pods: '1' });
+  await client.patch(pods, metadata, { type: 'merge', body: { spec: { activeDeadlineSeconds: 60 } } });
+  t.same(await used(), { pods: '0' });
+});
