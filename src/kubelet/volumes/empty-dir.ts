@@ -8,6 +8,8 @@ import { removeVolumeDirectory, volumeDirectory } from './volume-directory.ts';
 import type { VolumeHost, VolumePlugin } from './volume-plugin.ts';
 
 const NAME = 'kubernetes.io/empty-dir';
+/** Upstream leaves a tmpfs this bit, which it has by default. */
+const STICKY = 0o1000;
 
 /** A directory that lives as long as its pod: on the board's disk, or in memory with `medium: Memory`. */
 export function emptyDirPlugin(host: VolumeHost): VolumePlugin {
@@ -23,7 +25,7 @@ export function emptyDirPlugin(host: VolumeHost): VolumePlugin {
         const size = memoryBytesFor(pod, sizeLimit, host.podsMemoryBytes);
         // Owner and mode at once, as below.
         const group = fsGroup === undefined ? [] : [`gid=${fsGroup}`];
-        await mountTmpfs(path, [`size=${size}`, `mode=${modeFor(fsGroup).toString(8)}`, ...group]);
+        await mountTmpfs(path, [`size=${size}`, `mode=${(modeFor(fsGroup) | STICKY).toString(8)}`, ...group]);
       }
       return { name: volume.name, hostPath: path, readOnly: false };
     },

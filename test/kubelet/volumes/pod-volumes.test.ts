@@ -149,7 +149,7 @@ void t.test('emptyDir keeps what its pod made of it', skip, async (t) => {
   ]);
   const mounted = await volumes.setupPod(pod, signal);
   const [disk, memory] = [mounted.get('disk')?.hostPath ?? '', mounted.get('memory')?.hostPath ?? ''];
-  t.same([await modeOf(disk), await modeOf(memory)], ['777', '777']);
+  t.same([await modeOf(disk), await modeOf(memory)], ['777', '1777']);
   await t.rejects(writeFile(join(memory, 'big'), Buffer.alloc(2 << 20)), { code: 'ENOSPC' });
   await chmod(disk, 0o700); // as PostgreSQL does
   await chmod(memory, 0o700);
