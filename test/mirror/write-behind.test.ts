@@ -39,11 +39,11 @@ void t.test('WriteBehind has each flush and read see the last writes, whatever t
   const wanted = [...disk.blocks];
   const settle = async <T>(request: Promise<T>): Promise<T> => {
     while ((await Promise.race([request, turn('waits')])) === 'waits')
-      disk.underWay.splice(disk.underWay.indexOf(random.pick(disk.underWay)), 1)[0]?.carryOut();
+      disk.underWay.splice(random.below(disk.underWay.length), 1)[0]?.carryOut();
     return request;
   };
   for (let value = 1; value <= 2000; value += 1) {
-    const [first, count] = [random.pick([...wanted.keys()].slice(0, -1)), random.pick([1, 2])];
+    const [first, count] = [random.below(BLOCKS - 1), 1 + random.below(2)];
     await settle(behind.write(first * BLOCK, bytesOf(value, count)));
     wanted.fill(value, first, first + count);
     most = Math.max(most, disk.underWay.length);
