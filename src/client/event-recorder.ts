@@ -1,3 +1,4 @@
+import { isNamespaceTerminating } from '../api/namespace-terminating.ts';
 import type { CoreEvent, KubeObject, ObjectReference } from '../api/objects.ts';
 import { isReason } from '../api/status.ts';
 import { rfc3339 } from '../api/time.ts';
@@ -127,7 +128,8 @@ class QueuedRecorder implements EventRecorder {
         // An answer is final; without one, another server may do.
         const mayPass = isReason(error, 'ServiceUnavailable') || isReason(error, 'Timeout');
         if (!mayPass || tries >= triesMax) {
-          if (!signal.aborted) log.warn('could not write an event', { reason: occurrence.reason, error });
+          if (!signal.aborted && !isNamespaceTerminating(error))
+            log.warn('could not write an event', { reason: occurrence.reason, error });
           return;
         }
       }

@@ -8,7 +8,7 @@ import { createWorkQueue, type WorkQueue, type WorkQueueObserver } from '../clie
 import type { Clock } from '../process/clock.ts';
 import type { Log } from '../process/log.ts';
 import type { Runnable } from '../process/run-together.ts';
-import { isNamespaceTerminating } from './objects/namespace-terminating.ts';
+import { isNamespaceTerminating } from '../api/namespace-terminating.ts';
 
 /** What every controller is given. */
 export interface ControllerContext {

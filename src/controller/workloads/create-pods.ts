@@ -1,6 +1,6 @@
 import type { KubeObject, OwnerReference, Pod, PodTemplateSpec } from '../../api/objects.ts';
 import { isReason } from '../../api/status.ts';
-import { isNamespaceTerminating } from '../objects/namespace-terminating.ts';
+import { isNamespaceTerminating } from '../../api/namespace-terminating.ts';
 import type { OwnedPods } from './owned-pods.ts';
 
 /** A pod of a template, to be named after its owner unless a name is given. */

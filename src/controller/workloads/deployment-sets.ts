@@ -17,7 +17,7 @@ import {
   TEMPLATE_HASH,
   setHash,
 } from './deployment-revision.ts';
-import { isNamespaceTerminating } from '../objects/namespace-terminating.ts';
+import { isNamespaceTerminating } from '../../api/namespace-terminating.ts';
 import { withoutZeros } from './without-zeros.ts';
 
 const API_VERSION = 'apps/v1';

@@ -10,7 +10,7 @@ import { persistentVolumeClaims, persistentVolumes, pods, statefulSets } from '.
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { runTogether } from '../../process/run-together.ts';
 import { type ControllerContext, type CreateController, keyOf, queuedController } from '../controller.ts';
-import { isNamespaceTerminating } from '../objects/namespace-terminating.ts';
+import { isNamespaceTerminating } from '../../api/namespace-terminating.ts';
 import { slowStart } from './create-pods.ts';
 import { OwnedPods } from './owned-pods.ts';
 import { RevisionHistory } from './revision-history.ts';

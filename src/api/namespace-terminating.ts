@@ -1,4 +1,4 @@
-import { StatusError } from '../../api/status.ts';
+import { StatusError } from './status.ts';
 
 /**
  * Whether something could not be created because its namespace is going: no fault, since what wanted it goes too
