@@ -359,6 +359,11 @@ void t.test('the API server answers bad input with upstream’s code and Status'
 
   const stored = await call(cluster, 'GET', `${CONFIG_MAPS}/there`);
   t.match(stored.json, { data: { a: '1' } }, 'and nothing of it has changed anything');
+
+  const body = { metadata: { name: 'wide', namespace: 'default' } };
+  const role = await call(cluster, 'POST', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body });
+  t.equal(role.code, 201, 'a namespace on a kind that has none is no error');
+  t.notOk(Object.hasOwn(role.json?.['metadata'] ?? {}, 'namespace'));
 });
 
 void t.test('an expired client certificate is nobody’s', async (t) => {

@@ -53,11 +53,11 @@ export function dropRepeatedOwners(object: UnknownObject, warn: (text: string) =
   warn('.metadata.ownerReferences contains duplicate entries; API server dedups owner references');
 }
 
-/** The namespace of the path goes into the object; another one in it is an error. @throws StatusError BadRequest */
+/** The namespace of the path goes into the object; another one in it is an error, or is dropped where the kind has none. @throws StatusError BadRequest */
 export function ensureNamespace(object: UnknownObject, view: KindView, namespace: string): void {
   const meta = metaOf(object);
   if (!view.kind.namespaced) {
-    if ((meta.namespace ?? '') === '') delete meta.namespace;
+    delete meta.namespace;
     return;
   }
   if (meta.namespace === undefined || meta.namespace === '') meta.namespace = namespace;
