@@ -8,6 +8,7 @@ import {
   podCertificateSigning,
   trustBundleAttest,
 } from './certificates.ts';
+import { claimStatusRights } from './claim-status.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultTolerationSeconds, type TolerationDefaults } from './default-toleration-seconds.ts';
 import { identityMap } from './identity-map.ts';
@@ -62,6 +63,7 @@ export function createAdmission(options: AdmissionOptions): AdmissionChain {
     podCertificateSigning(authorizer),
     trustBundleAttest(authorizer),
     certificateSubjectRestriction,
+    claimStatusRights(authorizer),
     defaultIngressClass,
     identityMap(authorizer),
     rbacEscalation(authorization),

@@ -151,6 +151,7 @@ void t.test(
         'all: delete,get,list,watch pods',
         'all: get,list,patch,update,watch persistentvolumes,persistentvolumeclaims',
         'all: get,list,patch,update,watch resourceclaims.resource.k8s.io,resourceclaims/status.resource.k8s.io',
+        'all: patch,update resourceclaims/binding.resource.k8s.io',
       ],
       'and preempts',
     );

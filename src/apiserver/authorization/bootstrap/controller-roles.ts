@@ -87,7 +87,7 @@ const RULES: Readonly<Record<string, readonly PolicyRule[]>> = {
     allow('get list watch', 'core', 'pods'),
     allow('update', 'core', 'pods/finalizers'),
     allow('create delete get list watch', 'resource.k8s.io', 'resourceclaims'),
-    allow('patch update', 'resource.k8s.io', 'resourceclaims resourceclaims/status'),
+    allow('patch update', 'resource.k8s.io', 'resourceclaims resourceclaims/status resourceclaims/binding'),
     allow('patch update', 'core', 'pods/status'),
     EVENTS,
   ],

@@ -168,6 +168,7 @@ function schedulerRules() {
     allow('get list watch', 'scheduling.x-k8s.io', 'podgroups'),
     allow('get list watch', 'resource.k8s.io', 'deviceclasses devicetaintrules resourceslices'),
     allow('get list patch update watch', 'resource.k8s.io', 'resourceclaims resourceclaims/status'),
+    allow('patch update', 'resource.k8s.io', 'resourceclaims/binding'),
     ...DELEGATION,
   ];
 }
