@@ -1,4 +1,12 @@
-import type { PersistentVolumeClaim, Pod, PodAffinityTerm, ResourceQuota, Service, UnknownObject } from './objects.ts';
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodAffinityTerm,
+  ResourceClaim,
+  ResourceQuota,
+  Service,
+  UnknownObject,
+} from './objects.ts';
 import { podLimits, podRequests, type Resources } from './pod-requests.ts';
 import { qosClass } from './qos-class.ts';
 import { canonicalQuantity, formatMilli, parseNano } from './quantity.ts';
@@ -22,6 +30,10 @@ const COMPUTE = ['cpu', 'memory', 'ephemeral-storage'];
 /** A quota of these needs pods that say them for each container: a rule that upstream regrets and keeps. */
 const EXPLICIT = ['cpu', 'memory', 'requests.cpu', 'requests.memory', 'limits.cpu', 'limits.memory'];
 const STORAGE_CLASS = '.storageclass.storage.k8s.io/';
+const DEVICE_CLASS = '.deviceclass.resource.k8s.io/devices';
+const DEVICE_CLAIMS = 'resourceclaims.resource.k8s.io';
+/** The most that a claim can be given. */
+const ALL_DEVICES = 32;
 const NANO = 1_000_000_000n;
 
 /**
@@ -36,6 +48,7 @@ export function usageOf(resource: string, object: UnknownObject, nowMs: number):
   if (resource === 'services') return { ...counted, ...plain, ...serviceUsage(object as Service) };
   if (resource === 'persistentvolumeclaims')
     return { ...counted, ...plain, ...claimUsage(object as PersistentVolumeClaim) };
+  if (resource === DEVICE_CLAIMS) return { ...counted, ...deviceUsage(object as Partial<ResourceClaim>) };
   return { ...counted, ...plain };
 }
 
@@ -44,6 +57,7 @@ export function countedBy(name: string): string | null {
   if (name.startsWith('count/')) return name.slice('count/'.length);
   if (name.startsWith('services.')) return 'services';
   if (name === 'requests.storage' || name.includes(STORAGE_CLASS)) return 'persistentvolumeclaims';
+  if (name.endsWith(DEVICE_CLASS)) return DEVICE_CLAIMS;
   if (PLAIN.has(name)) return name;
   return /^(?:requests\.|limits\.|hugepages-)/.test(name) || COMPUTE.includes(name) ? 'pods' : null;
 }
@@ -132,6 +146,21 @@ function serviceUsage({ spec = {} }: Service): Usage {
     'services.loadbalancers': isBalanced ? '1' : '0',
     'services.nodeports': String(hasPorts ? open.length : 0),
   };
+}
+
+/** Devices by their class. Of a request's alternatives only one is given, so each class counts with its largest. */
+function deviceUsage({ spec }: Partial<ResourceClaim>): Usage {
+  const counts = new Map<string, number>();
+  for (const { exactly, firstAvailable = [] } of spec?.devices?.requests ?? []) {
+    const ways = [...firstAvailable, ...(exactly === undefined ? [] : [exactly])];
+    for (const [name, same] of Map.groupBy(ways, (way) => way.deviceClassName)) {
+      const most = Math.max(
+        ...same.map(({ allocationMode, count = 1 }) => (allocationMode === 'All' ? ALL_DEVICES : count)),
+      );
+      counts.set(name, (counts.get(name) ?? 0) + most);
+    }
+  }
+  return Object.fromEntries([...counts].map(([name, count]) => [`${name}${DEVICE_CLASS}`, canonicalQuantity(count)]));
 }
 
 function claimUsage({ metadata, spec }: PersistentVolumeClaim): Usage {

@@ -58,3 +58,21 @@ void t.test('addUsage() keeps the form of quantities', (t) => {
   t.same(addUsage({ pods: '1025' }, { pods: '1' }, -1), { pods: '1024' }, 'a count is no number of bytes');
   t.end();
 });
+
+void t.test('a claim of devices counts by class, and of alternatives the largest', async (t) => {
+  const requests = [
+    { exactly: { deviceClassName: 'cam', count: 2 } },
+    {
+      firstAvailable: [
+        { deviceClassName: 'cam', count: 3 },
+        { deviceClassName: 'cam', count: 1 },
+        { deviceClassName: 'mic', allocationMode: 'All' },
+      ],
+    },
+  ];
+  t.strictSame(usageOf('resourceclaims.resource.k8s.io', { spec: { devices: { requests } } }, 0), {
+    'count/resourceclaims.resource.k8s.io': '1',
+    'cam.deviceclass.resource.k8s.io/devices': '5',
+    'mic.deviceclass.resource.k8s.io/devices': '32',
+  });
+});
