@@ -11,6 +11,7 @@ import {
   mismatch,
   SELECTED_NODE,
 } from '../../api/persistent-volume.ts';
+import { isQuantity } from '../../api/quantity.ts';
 
 /** What an Event says. */
 export interface Told {
@@ -126,8 +127,9 @@ export function boundClaim(claim: PersistentVolumeClaim, volume: PersistentVolum
 /** The status of a claim that has this volume (updateClaimStatus). */
 export function boundClaimStatus(
   claim: PersistentVolumeClaim,
-  { spec }: PersistentVolume,
+  volume: PersistentVolume,
 ): NonNullable<PersistentVolumeClaim['status']> {
+  const { spec } = volume;
   const isNew = claim.status?.phase !== 'Bound';
   const attributes = spec?.volumeAttributesClassName;
   return {
@@ -135,7 +137,13 @@ export function boundClaimStatus(
     phase: 'Bound',
     accessModes: spec?.accessModes ?? [],
     // Once bound, whoever resizes the volume says how large it is.
-    ...(isNew ? { capacity: { ...spec?.capacity } } : {}),
+    ...(isNew ? { capacity: { ...spec?.capacity, ...sizeBeforeResize(volume) } } : {}),
     ...(isNew && attributes !== undefined ? { currentVolumeAttributesClassName: attributes } : {}),
   };
+}
+
+/** A resizer notes this on a volume whose file system has yet to follow its disk. The next claim then has it grow. */
+function sizeBeforeResize({ metadata }: PersistentVolume): { storage?: string } {
+  const storage = metadata?.annotations?.['volume.alpha.kubernetes.io/pre-resize-capacity'];
+  return storage !== undefined && isQuantity(storage) ? { storage } : {};
 }

@@ -1,6 +1,8 @@
+import { conditionOf } from '../../api/condition.ts';
 import { isDeleting } from '../../api/object-facts.ts';
 import type { KubeObject, PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/objects.ts';
 import { claimNamesOf } from '../../api/persistent-volume.ts';
+import { isPodTerminal } from '../../api/pod-facts.ts';
 import { ignoring } from '../../api/status.ts';
 import type { Resource } from '../../client/api-client.ts';
 import { persistentVolumeClaims, persistentVolumes, pods, volumeAttributesClasses } from '../../client/resources.ts';
@@ -10,8 +12,23 @@ import { BY_CLAIM } from './volume-binder.ts';
 const CLAIM_FINALIZER = 'kubernetes.io/pvc-protection';
 const CLASS_FINALIZER = 'kubernetes.io/vac-protection';
 const VOLUME_FINALIZER = 'kubernetes.io/pv-protection';
+const USED = {
+  type: 'Unused',
+  status: 'False',
+  reason: 'PodUsingPVC',
+  message: 'A pod is currently referencing this PVC',
+};
+const UNUSED = {
+  type: 'Unused',
+  status: 'True',
+  reason: 'NoPodsUsingPVC',
+  message: 'No pods are currently referencing this PVC',
+};
 
-/** Lets a deleted claim go when no pod on any node uses it (pkg/controller/volume/pvcprotection). */
+/**
+ * Lets a deleted claim go when no pod on any node uses it, and says of a bound one since when it is used or not
+ * (pkg/controller/volume/pvcprotection).
+ */
 export const createClaimProtection: CreateController = (context) => {
   const claims = context.informers.of(persistentVolumeClaims);
   const podInformer = context.informers.of(pods, BY_CLAIM);
@@ -22,8 +39,8 @@ export const createClaimProtection: CreateController = (context) => {
     connect: (queue) => {
       queueEach(claims, queue);
       podInformer.onChange((before, now) => {
-        // One that still runs may hold its claims, but never frees them.
-        if (now !== undefined && !isShutDown(now)) return;
+        const isSame = before !== undefined && now !== undefined && isPodTerminal(before) === isPodTerminal(now);
+        if (isSame && !isShutDown(now)) return;
         const pod = now ?? before;
         for (const key of pod === undefined ? [] : BY_CLAIM.claim(pod)) queue.add(key);
       });
@@ -31,8 +48,11 @@ export const createClaimProtection: CreateController = (context) => {
     reconcile: async (key, signal) => {
       const { namespace, name } = splitKey(key);
       const claim = claims.lister.get(namespace, name);
-      if (claim === undefined || !isHeld(claim, CLAIM_FINALIZER)) return;
-      if (podInformer.lister.byIndex('claim', key).some((pod) => uses(pod, claim))) return;
+      if (claim === undefined) return;
+      const named = podInformer.lister.byIndex('claim', key);
+      if (!isDeleting(claim) && claim.status?.phase === 'Bound')
+        await tellUse(context, claim, !named.every(isPodTerminal), signal);
+      if (!isHeld(claim, CLAIM_FINALIZER) || named.some((pod) => uses(pod, claim))) return;
       // A pod may have been bound a moment ago: the server knows.
       const { items } = await context.client.list(pods, { namespace, signal });
       if (items.some((pod) => uses(pod, claim))) return;
@@ -110,6 +130,26 @@ function uses(pod: Pod, { metadata }: PersistentVolumeClaim): boolean {
   const volumes = (pod.spec.volumes ?? []).filter(({ ephemeral }) => ephemeral === undefined || !isShutDown(pod));
   const names = claimNamesOf({ ...pod, spec: { ...pod.spec, volumes } });
   return names.values().some((name) => name === metadata?.name);
+}
+
+/** Keeps the condition `Unused` (KEP-5541). A pod counts from its creation until it has ended. */
+async function tellUse(
+  { client, clock }: ControllerContext,
+  claim: PersistentVolumeClaim,
+  isUsed: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const told = isUsed ? USED : UNUSED;
+  if (conditionOf(claim, told.type)?.status === told.status) return;
+  const others = (claim.status?.conditions ?? []).filter(({ type }) => type !== told.type);
+  const conditions = [...others, { ...told, lastTransitionTime: new Date(clock.nowMs()).toISOString() }];
+  await client
+    .update(
+      persistentVolumeClaims,
+      { ...claim, status: { ...claim.status, conditions } },
+      { subresource: 'status', signal },
+    )
+    .catch(ignoring('NotFound'));
 }
 
 async function release<T extends KubeObject>(

@@ -82,3 +82,12 @@ void t.test('a bound claim names its volume, and says its size once', (t) => {
   t.same(boundClaimStatus({ ...CLAIM, status }, grown).capacity, { storage: '2Gi' }, 'then resizing is another’s');
   t.end();
 });
+
+void t.test('a claim that gets a half grown volume has the size of its file system', async (t) => {
+  const noted = (size: string): PersistentVolume => ({
+    ...VOLUME,
+    metadata: { name: 'v', annotations: { 'volume.alpha.kubernetes.io/pre-resize-capacity': size } },
+  });
+  t.same(boundClaimStatus(CLAIM, noted('1Gi')).capacity, { storage: '1Gi' });
+  t.same(boundClaimStatus(CLAIM, noted('lots')).capacity, { storage: '2Gi' });
+});
