@@ -72,10 +72,13 @@ export function endpointOf(service: Service, pod: Pod, address: string, zone: st
 
 /** Clients that should prefer this endpoint (KEP-3015; endpointslice/trafficdist): those of its zone, or first of its node. */
 function hintsOf(
-  { spec }: Service,
+  { metadata, spec }: Service,
   { nodeName, zone }: { readonly nodeName: string | undefined; readonly zone: string | undefined },
 ): Pick<Endpoint, 'hints'> {
-  const wanted = spec?.trafficDistribution;
+  const { annotations = {} } = metadata ?? {};
+  const mode =
+    annotations['service.kubernetes.io/topology-aware-hints'] ?? annotations['service.kubernetes.io/topology-mode'];
+  const wanted = mode === 'Auto' || mode === 'auto' ? 'PreferSameZone' : spec?.trafficDistribution;
   if (wanted !== 'PreferClose' && wanted !== 'PreferSameZone' && wanted !== 'PreferSameNode') return {};
   const forZones = zone === undefined ? {} : { forZones: [{ name: zone }] };
   const forNodes = nodeName === undefined || wanted !== 'PreferSameNode' ? {} : { forNodes: [{ name: nodeName }] };

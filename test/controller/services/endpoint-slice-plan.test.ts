@@ -120,6 +120,8 @@ void t.test('endpointOf() says for whom an endpoint is near, as the Service want
   const [forZones, forNodes] = [[{ name: 'attic' }], [{ name: 'w1' }]];
   t.equal(endpointOf(SERVICE, pod('a', true), '10.244.0.9', 'attic').hints, undefined);
   t.same(hints('PreferClose', 'attic'), { forZones });
+  const metadata = { ...SERVICE.metadata, annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } };
+  t.same(endpointOf({ ...SERVICE, metadata }, pod('a', true), '10.244.0.9', 'attic').hints, { forZones });
   t.same(hints('PreferSameNode', 'attic'), { forZones, forNodes });
   t.same(hints('PreferSameNode'), { forNodes });
   t.equal(hints('PreferSameZone'), undefined, 'a home without zones');
