@@ -39,6 +39,8 @@ export class PodDevices {
     if (this.#ready.has(uid) || deviceClaimsOf(pod).length === 0) return;
     const claims = await this.#claimsOf(pod, signal);
     const held = [...claims.values()].flatMap(heldBy);
+    // A driver that is not here has made nothing ready, and must not hold up the pod's end.
+    for (const { driver } of held) this.#options.drivers.get(driver);
     // First the note: whatever happens from here on, the drivers are told when the pod is gone.
     await writeFileAtomic(join(this.#folder, `${uid}.json`), JSON.stringify(held));
     const devices = new Map<string, WireDevice[]>();

@@ -111,3 +111,11 @@ void t.test('a pod does not start without its devices', async (t) => {
   driver.fault = '';
   await devices.prepare(podUsing('a', 'mine'), signal);
 });
+
+void t.test('a pod whose driver never came can end', async (t) => {
+  const { client, rootDir } = await arrange(t);
+  await give(client, claimFor('mine', 'a'));
+  const devices = new PodDevices({ client, drivers: new DeviceDrivers(), rootDir });
+  await t.rejects(devices.prepare(podUsing('a', 'mine'), signal), /is not registered/);
+  await t.resolves(devices.release('uid-of-a', signal));
+});
