@@ -14,6 +14,7 @@ export interface ServingContext {
   readonly ca: readonly string[];
 }
 
+const HEADER_BYTES_MAX = 16 * 1024;
 const HANDSHAKE_MS = 10_000;
 /** From the first byte of a request to its last. */
 const REQUEST_MS = 10_000;
@@ -25,12 +26,17 @@ const KEEPALIVE_MS = 30_000;
  * A server that asks for a client certificate and lets clients in without one too: whoever answers a request looks at the
  * certificate, or at a bearer token. Connections beyond the limit are closed.
  */
-export function makeHttpsServer(context: ServingContext, connectionsMax: number): Server {
+export function makeHttpsServer(
+  context: ServingContext,
+  connectionsMax: number,
+  headerBytesMax = HEADER_BYTES_MAX,
+): Server {
   const server = createHttpsServer({
     ...settings(context),
     requestCert: true,
     rejectUnauthorized: false,
     ALPNProtocols: ['http/1.1'],
+    maxHeaderSize: headerBytesMax,
     handshakeTimeout: HANDSHAKE_MS,
     headersTimeout: REQUEST_MS,
     requestTimeout: REQUEST_MS,

@@ -22,6 +22,8 @@ import type { Routes } from './routes.ts';
 import { waitForServingFiles, watchServingFiles } from './serving-files.ts';
 
 const CONNECTIONS_MAX = 1000;
+/** The whole command of an exec stands in its URL. The API server takes as much. */
+const HEADER_BYTES_MAX = 256 * 1024;
 
 /**
  * Serves the kubelet's API (port 10250) until aborted: TLS, client certificates of the cluster's authority or bearer
@@ -37,7 +39,7 @@ export async function runKubeletServer(
   const context = await waitForServingFiles(options, { clock, log }, signal);
   if (context === undefined) return;
   const gate = new KubeletGate(view, client, { options, log, signal });
-  const server = makeHttpsServer(context, CONNECTIONS_MAX);
+  const server = makeHttpsServer(context, CONNECTIONS_MAX, HEADER_BYTES_MAX);
   server.on('request', (request, response) => void gate.answer(request, response));
   server.on('upgrade', (request, socket, head) => void gate.upgrade(request, socket, head));
   const listen = (): void => listenWhenFree(server, { port: options.port, host: options.address }, log);

@@ -91,6 +91,8 @@ void t.test('the kubelet server', async (t) => {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1' };
     const answer = await server.get('/exec/default/web/main?command=true&output=1', { headers });
     t.match(answer, { code: 500, text: 'container not found ("main")' });
+    const long = await server.get(`/exec/default/web/main?command=${'a'.repeat(100_000)}&output=1`, { headers });
+    t.equal(long.text, answer.text, 'a long command gets as far');
   });
 
   await t.test('serves a replaced certificate without a restart', async (t) => {
