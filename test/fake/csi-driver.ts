@@ -1,6 +1,7 @@
 import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as wire from '../../src/host/csi/csi-messages.ts';
+import { type GrpcCode, GrpcError } from '../../src/wire/grpc/grpc-error.ts';
 import { GrpcServer } from '../../src/wire/grpc/grpc-server.ts';
 import { grpcMethod } from '../../src/wire/grpc/grpc-method.ts';
 import { serveUnary } from '../../src/wire/grpc/grpc-service.ts';
@@ -14,6 +15,8 @@ export interface FakeCsiDriver {
   readonly published: readonly wire.PublishRequest[];
   /** What kubelets said of its registration. */
   readonly registrations: readonly { pluginRegistered: boolean; error: string }[];
+  /** What a test may change while it runs. */
+  readonly settings: { volumesMax: number; expandFailure?: GrpcCode; beforePublish?: () => Promise<unknown> };
   close(): Promise<void>;
 }
 
@@ -40,6 +43,7 @@ export async function startCsiDriver({
     grpcMethod(`/csi.v1.Node/${method}`, request, response);
   const registration = <Req, Res>(method: string, request: MessageType<Req>, response: MessageType<Res>) =>
     grpcMethod(`/pluginregistration.Registration/${method}`, request, response);
+  const settings: FakeCsiDriver['settings'] = { volumesMax: 7 };
   const { empty } = wire;
   const server = new GrpcServer({
     methods: [
@@ -54,7 +58,7 @@ export async function startCsiDriver({
       }),
       serveUnary(node('NodeGetInfo', empty, wire.nodeGetInfoResponse), () => ({
         nodeId: 'board-1',
-        maxVolumesPerNode: 7,
+        maxVolumesPerNode: settings.volumesMax,
         accessibleTopology: { segments: { [`topology.${name}/node`]: 'board-1' } },
       })),
       serveUnary(node('NodeGetCapabilities', empty, wire.nodeGetCapabilitiesResponse), () => ({
@@ -71,6 +75,7 @@ export async function startCsiDriver({
         return {};
       }),
       serveUnary(node('NodePublishVolume', wire.nodePublishVolumeRequest, empty), async (request) => {
+        await settings.beforePublish?.();
         calls.push(`publish ${request.volumeId}`);
         published.push(request);
         await show(request.stagingTargetPath || join(data, request.volumeId), request.targetPath);
@@ -85,6 +90,7 @@ export async function startCsiDriver({
       serveUnary(
         node('NodeExpandVolume', wire.nodeExpandVolumeRequest, wire.nodeExpandVolumeResponse),
         ({ volumeId, capacityRange }) => {
+          if (settings.expandFailure !== undefined) throw new GrpcError(settings.expandFailure, 'it cannot grow');
           const capacityBytes = capacityRange?.requiredBytes ?? 0;
           calls.push(`expand ${volumeId} ${capacityBytes}`);
           return { capacityBytes };
@@ -94,7 +100,7 @@ export async function startCsiDriver({
   });
   await mkdir(join(rootDir, 'plugins_registry'), { recursive: true });
   await server.listen({ path: join(rootDir, 'plugins_registry', `${name}-reg.sock`) });
-  return { calls, published, registrations, close: async () => server.close(0) };
+  return { calls, published, registrations, settings, close: async () => server.close(0) };
 }
 
 async function show(source: string, target: string): Promise<void> {

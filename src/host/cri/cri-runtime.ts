@@ -20,15 +20,13 @@ import { readContainer, readContainerStatus, readEvent, readSandbox, readSandbox
 import * as stats from './cri-stats.ts';
 import type { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
 import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import { finishing } from '../../process/finishing.ts';
 import type { MessageType } from '../../protobuf/protobuf.ts';
 
 /** A sandbox may wait for CNI and for the pause image: upstream gives it twice the usual time. */
 const SANDBOX_TIMEOUT_MS = 2 * RUNTIME_TIMEOUT_MS;
 /** What the runtime may take beyond the container's own grace. */
 const STOP_MARGIN_MS = RUNTIME_TIMEOUT_MS;
-
-/** containerd 1.7 can leave a shim behind when a start is cancelled half way: a start may take this long to finish. */
-const START_PATIENCE_MS = 30_000;
 
 interface ContainerdConfig {
   readonly containerd?: {
@@ -40,7 +38,10 @@ interface ContainerdConfig {
 /** CgroupDriver of the CRI; SYSTEMD is 0. */
 const CGROUPFS = 1;
 
-/** The container runtime behind a CRI v1 socket: containerd or CRI-O. */
+/**
+ * The container runtime behind a CRI v1 socket: containerd or CRI-O. Starts are `finishing`: containerd 1.7 can leave a shim behind when
+ * one is cancelled half way.
+ */
 export class CriRuntime implements Runtime {
   readonly #channel: GrpcChannel;
 
@@ -264,19 +265,3 @@ const NO_STATS: stats.WireContainerStats = {
   memory: undefined,
   writableLayer: undefined,
 };
-
-/** Runs a start that an abort cancels only after START_PATIENCE_MS. Its caller learns of the abort when the start has ended. */
-async function finishing<T>(signal: AbortSignal, start: (late: AbortSignal) => Promise<T>): Promise<T> {
-  signal.throwIfAborted();
-  const late = new AbortController();
-  let timer: NodeJS.Timeout | undefined;
-  const onAbort = (): void => {
-    timer = setTimeout(() => late.abort(signal.reason), START_PATIENCE_MS);
-  };
-  signal.addEventListener('abort', onAbort);
-  return start(late.signal).finally(() => {
-    signal.removeEventListener('abort', onAbort);
-    clearTimeout(timer);
-    signal.throwIfAborted();
-  });
-}

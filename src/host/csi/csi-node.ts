@@ -1,6 +1,7 @@
 import { criError } from '../cri/cri-call.ts';
 import { GrpcChannel } from '../../wire/grpc/grpc-channel.ts';
 import { grpcMethod } from '../../wire/grpc/grpc-method.ts';
+import { finishing } from '../../process/finishing.ts';
 import type { MessageType } from '../../protobuf/protobuf.ts';
 import * as wire from './csi-messages.ts';
 
@@ -37,7 +38,7 @@ export interface CsiNode {
 const TIMEOUT_MS = 120_000;
 const CONNECT_MS = 5_000;
 
-/** The driver that serves on a unix socket. */
+/** The driver that serves on a unix socket. A mount is `finishing`: one that is cancelled could land after its own unmount. */
 export function connectCsiNode(socket: string): CsiNode {
   const channel = new GrpcChannel({ url: `unix://${socket}`, connectTimeoutMs: CONNECT_MS });
   const call = async <Req, Res>(
@@ -65,13 +66,17 @@ export function connectCsiNode(socket: string): CsiNode {
       return new Set(answer.capabilities.map(({ rpc }) => rpc?.type ?? 0));
     },
     async stage(request, signal) {
-      await call('NodeStageVolume', wire.nodeStageVolumeRequest, empty, request, signal);
+      await finishing(signal, async (late) =>
+        call('NodeStageVolume', wire.nodeStageVolumeRequest, empty, request, late),
+      );
     },
     async unstage(volumeId, stagingTargetPath, signal) {
       await call('NodeUnstageVolume', wire.nodeUnstageVolumeRequest, empty, { volumeId, stagingTargetPath }, signal);
     },
     async publish(request, signal) {
-      await call('NodePublishVolume', wire.nodePublishVolumeRequest, empty, request, signal);
+      await finishing(signal, async (late) =>
+        call('NodePublishVolume', wire.nodePublishVolumeRequest, empty, request, late),
+      );
     },
     async unpublish(volumeId, targetPath, signal) {
       await call('NodeUnpublishVolume', wire.nodeUnpublishVolumeRequest, empty, { volumeId, targetPath }, signal);

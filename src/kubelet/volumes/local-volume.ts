@@ -6,8 +6,9 @@ import { mustAnswer } from '../../host/remote-mount.ts';
 import { Turns } from '../../process/turns.ts';
 import { ensure } from './host-path.ts';
 import { mountOnce, unmountVolume } from './mounted-directory.ts';
-import { prepareDisk } from './prepare-disk.ts';
+import { growFileSystem, prepareDisk } from './prepare-disk.ts';
 import { volumeDirectory } from './volume-directory.ts';
+import { growVolume, LOOK_AGAIN_MS } from './volume-growth.ts';
 import type { PersistentPlugin, VolumeHost } from './volume-plugin.ts';
 import { giveVolumeToGroup } from './volume-ownership.ts';
 
@@ -16,10 +17,13 @@ const LOCAL = 'kubernetes.io/local-volume';
 /** A folder or a disk of this board that belongs to a claim; a blank disk is formatted (pkg/volume/local). */
 export function localVolumePlugin(host: VolumeHost): PersistentPlugin {
   const turns = new Turns();
+  /** When each mounted disk was last looked at for growth. Folders have no size, and are not in here. */
+  const lookedMs = new Map<string, number>();
   return {
     name: LOCAL,
     supportsVolume: ({ local }) => local !== undefined,
-    async setupVolume(pod, { volume, isReadOnly }, signal) {
+    async setupVolume(pod, claimed, signal) {
+      const { volume, isReadOnly } = claimed;
       const { path: source = '', fsType } = volume.spec?.local ?? {};
       await mustAnswer(source);
       if (volume.spec?.volumeMode === 'Block') return blockDevice(source);
@@ -44,9 +48,16 @@ export function localVolumePlugin(host: VolumeHost): PersistentPlugin {
         if (!isReadOnly) await giveVolumeToGroup(folder, pod, policy);
         await bindMount(folder, path);
       });
+      if (isReadOnly || !(await stat(source)).isBlockDevice()) return path;
+      lookedMs.set(path, host.clock.monotonicMs());
+      await growVolume(host, claimed, async () => growFileSystem(source, path, fsType || 'ext4'), signal);
       return path;
     },
-    teardown: unmountVolume,
+    isDue: async (path) => host.clock.monotonicMs() - (lookedMs.get(path) ?? Infinity) >= LOOK_AGAIN_MS,
+    async teardown(path) {
+      await unmountVolume(path);
+      lookedMs.delete(path);
+    },
   };
 }
 

@@ -26,6 +26,7 @@ import {
   volumeDirectoriesOf,
   volumesDirectory,
 } from './volume-directory.ts';
+import { AttachLimitError } from './volume-plugin.ts';
 import type { MountedVolume, PersistentPlugin, PodVolumes, VolumeHost, VolumePlugin } from './volume-plugin.ts';
 
 /** How often content is compared with the API: a change is seen in pods after this at most (upstream: a minute and more). */
@@ -164,6 +165,7 @@ async function setup(plugin: VolumePlugin, pod: Pod, volume: Volume, signal: Abo
   try {
     return await plugin.setup(pod, volume, signal);
   } catch (error) {
+    if (error instanceof AttachLimitError) throw error;
     const message = errorText(error);
     const reason = error instanceof StatusError ? error.reason : 'InternalError';
     throw new StatusError(reason, `MountVolume.SetUp failed for volume "${volume.name}" : ${message}`, {

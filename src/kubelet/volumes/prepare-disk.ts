@@ -19,3 +19,8 @@ export async function prepareDisk(disk: string, type: string, isReadOnly: boolea
   const words = checked.stdout.trim().split('\n').at(-1) ?? '';
   throw new StatusError('InternalError', `fsck found errors on ${disk} that a person must mend: ${words}`);
 }
+
+/** Has a mounted file system take up all of its disk. */
+export async function growFileSystem(disk: string, mountPath: string, type: string): Promise<void> {
+  await exec(type === 'xfs' ? ['xfs_growfs', '-d', mountPath] : ['resize2fs', disk], { timeoutMs: FORMAT_MS });
+}

@@ -13,6 +13,11 @@ import type { Log } from '../../process/log.ts';
 import type { DeviceDrivers } from '../devices/device-drivers.ts';
 import type { ClaimUsage } from './claim-usage.ts';
 
+/** The node can attach no more of a driver's volumes. The pod fails, so that its owner makes one that is placed elsewhere. */
+export class AttachLimitError extends Error {
+  override readonly name = 'AttachLimitError';
+}
+
 /** A volume of a pod that is ready to be mounted into containers. */
 export interface MountedVolume {
   /** The volume's name in the pod's spec. */
@@ -37,6 +42,7 @@ export interface PodVolumes {
    * @returns by volume name
    * @throws StatusError NotFound (a ConfigMap or Secret that must exist, text as upstream's `configmap "x" not found`),
    * or any other reason: the sync reports FailedMount and comes back
+   * @throws AttachLimitError
    */
   setupPod(pod: Pod, signal: AbortSignal): Promise<ReadonlyMap<string, MountedVolume>>;
   /** Unmounts and removes all volumes of a pod that has no container left, known to the API or not. */

@@ -1,4 +1,4 @@
-import { chmod, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { persistentVolumeClaims, persistentVolumes } from '../../../src/client/resources.ts';
@@ -82,6 +82,23 @@ void t.test('a blank disk of the board is formatted once, and keeps its files', 
   await createPodVolumes(world.host).teardownPod('uid-1', signal);
   t.same(await mountsBelow(path), []);
   t.equal(await readFile(join(await start(), 'letter'), 'utf8'), 'dear');
+
+  const { client } = world.host;
+  const { blocks } = await statfs(path);
+  await exec(['truncate', '--size=32M', join(folder, 'image')]);
+  await exec(['losetup', '--set-capacity', disk]);
+  const pending = {
+    type: 'merge',
+    body: { status: { allocatedResourceStatuses: { storage: 'NodeResizePending' } } },
+  } as const;
+  await client.patch(persistentVolumeClaims, { namespace: 'default', name: 'data' }, pending, {
+    subresource: 'status',
+  });
+  await start();
+  const [failure] = (await client.get(persistentVolumeClaims, 'default', 'data')).status?.conditions ?? [];
+  // Root in a container may lack the right to grow what is mounted.
+  if (failure === undefined) t.ok((await statfs(path)).blocks > blocks, 'it follows its disk');
+  else t.match(failure, { type: 'NodeResizeError', message: /resize2fs.*Permission denied/s });
 });
 
 void t.test('a claim that is not bound is waited for', skip, async (t) => {

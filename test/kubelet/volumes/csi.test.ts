@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import type { CSIDriver, Pod, Volume } from '../../../src/api/objects.ts';
 import type { ApiClient } from '../../../src/client/api-client.ts';
@@ -14,6 +15,7 @@ import {
 import { createPodVolumes } from '../../../src/kubelet/volumes/pod-volumes.ts';
 import type { PodVolumes } from '../../../src/kubelet/volumes/volume-plugin.ts';
 import { attachmentName, uniqueVolumesInUse } from '../../../src/kubelet/volumes/csi/volume-data.ts';
+import type { GrpcCode } from '../../../src/wire/grpc/grpc-error.ts';
 import { type FakeCsiDriver, startCsiDriver } from '../../fake/csi-driver.ts';
 import { claimOf, volumeOf } from '../../fake/storage-objects.ts';
 import { openVolumeWorld, podWith, type VolumeWorld } from './volume-world.ts';
@@ -197,4 +199,56 @@ void t.test('a disk that has grown is taken up while its pod runs, and the claim
   t.match(after.status, { conditions: Empty, phase: 'Bound' });
   t.notOk(after.status?.allocatedResourceStatuses?.['storage']);
   await volumes.teardownPod('a', signal);
+});
+
+void t.test('a size that the driver refuses is handed back to the resizer', skip, async (t) => {
+  const { world, driver, volumes } = await open(t, {});
+  const { client } = world.host;
+  await claimDisk(client);
+  const body = { status: { allocatedResourceStatuses: { storage: 'NodeResizePending' } } };
+  const claim = { namespace: 'default', name: 'data' };
+  await client.patch(persistentVolumeClaims, claim, { type: 'merge', body }, { subresource: 'status' });
+  const stateAfter = async (code: GrpcCode): Promise<unknown> => {
+    driver.settings.expandFailure = code;
+    await volumes.setupPod(pod(code, { name: 'd', persistentVolumeClaim: { claimName: 'data' } }), signal);
+    await volumes.teardownPod(code, signal);
+    return (await client.get(persistentVolumeClaims, 'default', 'data')).status?.allocatedResourceStatuses?.['storage'];
+  };
+  t.equal(await stateAfter('UNAVAILABLE'), 'NodeResizeInProgress');
+  t.equal(await stateAfter('OUT_OF_RANGE'), 'NodeResizeInfeasible');
+});
+
+void t.test('a node that can attach no more says so, and refuses the pod', skip, async (t) => {
+  const { world, driver, volumes } = await open(t, { nodeAllocatableUpdatePeriodSeconds: 10 });
+  const { client } = world.host;
+  await claimDisk(client);
+  const limit = async (): Promise<unknown> =>
+    (await client.get(csiNodes, '', 'w1')).spec.drivers[0]?.allocatable?.count;
+  driver.settings.volumesMax = 5;
+  while ((await limit()) !== 5) {
+    await world.clock.advance(10_000);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  driver.settings.volumesMax = 2;
+  const body = { status: { attached: false, attachError: { message: 'no slot', errorCode: 8 } } };
+  const attachment = { namespace: '', name: attachmentName('vol-1', NAME, 'w1') };
+  await client.patch(volumeAttachments, attachment, { type: 'merge', body }, { subresource: 'status' });
+  const one = pod('a', { name: 'd', persistentVolumeClaim: { claimName: 'data' } });
+  await t.rejects(volumes.setupPod(one, signal), { name: 'AttachLimitError', message: /no slot/ });
+  t.equal(await limit(), 2);
+});
+
+void t.test('a pod that is deleted while its volume is published leaves nothing', skip, async (t) => {
+  const { world, driver, volumes } = await open(t, {});
+  await claimDisk(world.host.client);
+  const deleted = new AbortController();
+  driver.settings.beforePublish = async () => {
+    deleted.abort();
+    await sleep(100);
+  };
+  const one = pod('a', { name: 'd', persistentVolumeClaim: { claimName: 'data' } });
+  await t.rejects(volumes.setupPod(one, deleted.signal));
+  await volumes.teardownPod('a', signal);
+  t.same(driver.calls, ['stage vol-1', 'publish vol-1', 'unpublish vol-1', 'unstage vol-1']);
+  t.notOk(await volumes.hasVolumes('a'));
 });

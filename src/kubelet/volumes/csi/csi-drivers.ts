@@ -1,17 +1,19 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { CSINode } from '../../../api/objects.ts';
+import type { CSIDriver, CSINode } from '../../../api/objects.ts';
 import { ignoring, isReason, StatusError } from '../../../api/status.ts';
-import { csiNodes, nodes } from '../../../client/resources.ts';
+import { csiDrivers, csiNodes, nodes } from '../../../client/resources.ts';
 import { connectCsiNode, type CsiNode, registerPlugin } from '../../../host/csi/csi-node.ts';
 import { pauseInStep } from '../../../process/pause.ts';
 import type { VolumeHost } from '../volume-plugin.ts';
-import { newCsiNode, nodePatch, withDriver } from './csi-node-object.ts';
+import { newCsiNode, nodePatch, withDriver, withLimit } from './csi-node-object.ts';
 
 /** How soon a driver that has come or gone is noticed. */
 const LOOK_MS = 1_000;
 /** Looks after which a driver that could not be registered is tried again. */
 const RETRY_LOOKS = 10;
+/** How soon it is noticed that a driver wants to be asked for its limit of volumes now and then. */
+const PERIOD_LOOK_MS = 300_000;
 
 interface Registered {
   readonly name: string;
@@ -30,6 +32,8 @@ export class CsiDrivers {
   readonly #failed = new Map<string, number>();
   /** Registration sockets of drivers of devices. */
   readonly #ofDevices = new Set<string>();
+  /** When each driver's limit of volumes is next looked at, by name. */
+  readonly #limitDueMs = new Map<string, number>();
 
   constructor(host: VolumeHost) {
     this.#host = host;
@@ -43,6 +47,20 @@ export class CsiDrivers {
     throw new StatusError('NotFound', message);
   }
 
+  /** What the cluster says of a driver. */
+  async objectOf(name: string, signal: AbortSignal): Promise<CSIDriver | undefined> {
+    return this.#host.client.get(csiDrivers, '', name, { signal, resourceVersion: '0' }).catch((error: unknown) => {
+      if (isReason(error, 'NotFound')) return undefined;
+      throw error;
+    });
+  }
+
+  /** Asks a driver how many volumes this node can have now, and tells the scheduler (KEP-4876). */
+  async tellLimit(name: string, signal: AbortSignal): Promise<void> {
+    const info = await this.get(name).node.info(signal);
+    await this.#update((csiNode) => withLimit(csiNode, name, info.volumesMax), signal);
+  }
+
   /** Follows the sockets until aborted. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#host;
@@ -53,6 +71,7 @@ export class CsiDrivers {
         if (!hasObject) await this.#update((csiNode) => csiNode, signal);
         hasObject = true;
         await this.#look(signal);
+        await this.#tellDueLimits(signal);
       } catch (error) {
         if (!signal.aborted) log.debug('storage drivers cannot be told yet', { error });
       }
@@ -72,6 +91,7 @@ export class CsiDrivers {
     for (const [socket, { name, node }] of this.#bySocket) {
       if (sockets.has(socket)) continue;
       this.#bySocket.delete(socket);
+      this.#limitDueMs.delete(name);
       node.close();
       this.#host.log.info('a storage driver is gone', { driver: name });
       if (![...this.#bySocket.values()].some((other) => other.name === name))
@@ -82,6 +102,18 @@ export class CsiDrivers {
       if (this.#bySocket.has(socket) || this.#ofDevices.has(socket)) continue;
       if (looks > 0) this.#failed.set(socket, looks - 1);
       else await this.#register(socket, signal);
+    }
+  }
+
+  async #tellDueLimits(signal: AbortSignal): Promise<void> {
+    const nowMs = this.#host.clock.monotonicMs();
+    for (const { name } of this.#bySocket.values()) {
+      if (nowMs < (this.#limitDueMs.get(name) ?? 0)) continue;
+      this.#limitDueMs.set(name, nowMs + PERIOD_LOOK_MS);
+      const seconds = (await this.objectOf(name, signal))?.spec.nodeAllocatableUpdatePeriodSeconds;
+      if (seconds === undefined) continue;
+      this.#limitDueMs.set(name, nowMs + seconds * 1000);
+      await this.tellLimit(name, signal);
     }
   }
 

@@ -28,6 +28,15 @@ export function withDriver(csiNode: CSINode, name: string, info: CsiNodeInfo | u
   return { ...csiNode, spec: { drivers: [...others, driver] } };
 }
 
+/** The CSINode with this limit of a driver's volumes; 0 is none. The same object if it says so already. */
+export function withLimit(csiNode: CSINode, name: string, count: number): CSINode {
+  const found = csiNode.spec.drivers.find((driver) => driver.name === name);
+  if (found === undefined || (found.allocatable?.count ?? 0) === count) return csiNode;
+  const { allocatable: _, ...rest } = found;
+  const changed = count > 0 ? { ...rest, allocatable: { count } } : rest;
+  return { ...csiNode, spec: { drivers: csiNode.spec.drivers.map((driver) => (driver === found ? changed : driver)) } };
+}
+
 /**
  * What a driver changes of the Node: where it is in the driver's eyes, and what the driver calls it.
  * @throws Error when another driver has put it elsewhere

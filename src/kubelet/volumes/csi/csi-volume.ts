@@ -1,19 +1,21 @@
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { CSIDriver, Pod, TokenRequest } from '../../../api/objects.ts';
 import { parseUnits } from '../../../api/quantity.ts';
 import { isReason, StatusError } from '../../../api/status.ts';
-import { csiDrivers, volumeAttachments } from '../../../client/resources.ts';
+import { volumeAttachments } from '../../../client/resources.ts';
 import { CAPABILITY } from '../../../host/csi/csi-node.ts';
 import { mountsBelow, unmountBelow } from '../../../host/mount.ts';
 import { unmountVolume } from '../mounted-directory.ts';
 import { Turns } from '../../../process/turns.ts';
+import { GRPC_CODES } from '../../../wire/grpc/grpc-error.ts';
 import { volumeDirectory } from '../volume-directory.ts';
+import { growVolume, LOOK_AGAIN_MS } from '../volume-growth.ts';
 import { giveVolumeToGroup } from '../volume-ownership.ts';
+import { AttachLimitError } from '../volume-plugin.ts';
 import type { ClaimedVolume, PersistentPlugin, VolumeHost, VolumePlugin } from '../volume-plugin.ts';
 import type { CsiDrivers } from './csi-drivers.ts';
 import { capabilityOf, givesToGroup, podInfo } from './csi-requests.ts';
-import { growVolume } from './volume-growth.ts';
 import {
   attachmentName,
   readVolumeData,
@@ -27,8 +29,6 @@ const CSI = 'kubernetes.io/csi';
 /** How long a pod's sync waits for its disk to be attached, before it makes room for the next try. */
 const ATTACH_LOOKS = 20;
 const ATTACH_LOOK_MS = 500;
-/** How often a mounted volume is looked at: whether it may grow, or its driver wants to publish it again (`requiresRepublish`). */
-const LOOK_AGAIN_MS = 90_000;
 
 type SecretRef = { readonly name?: string; readonly namespace?: string } | undefined;
 
@@ -55,12 +55,6 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
   /** When each volume was last looked at, by folder. */
   const lookedMs = new Map<string, number>();
 
-  const driverObject = async (name: string, signal: AbortSignal): Promise<CSIDriver | undefined> =>
-    host.client.get(csiDrivers, '', name, { signal, resourceVersion: '0' }).catch((error: unknown) => {
-      if (isReason(error, 'NotFound')) return undefined;
-      throw error;
-    });
-
   const secretOf = async (pod: Pod, ref: SecretRef, signal: AbortSignal): Promise<Record<string, string>> => {
     if (!ref?.name) return {};
     const { data = {} } = await host.getSecret(pod, ref.name, signal, ref.namespace);
@@ -70,7 +64,11 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
   };
 
   /** What the driver's controller says of the attached disk. @throws StatusError while it is not attached */
-  const attachment = async (wanted: Wanted, signal: AbortSignal): Promise<Record<string, string>> => {
+  const attachment = async (
+    wanted: Wanted,
+    driver: CSIDriver | undefined,
+    signal: AbortSignal,
+  ): Promise<Record<string, string>> => {
     const name = attachmentName(wanted.handle, wanted.driver, host.nodeName);
     for (let look = 0; look < ATTACH_LOOKS; look += 1) {
       const found = await host.client.get(volumeAttachments, '', name, { signal }).catch((error: unknown) => {
@@ -78,7 +76,14 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
         throw error;
       });
       if (found?.status?.attached === true) return { ...found.status.attachmentMetadata };
-      const why = found?.status?.attachError?.message;
+      const { message: why, errorCode } = found?.status?.attachError ?? {};
+      if (
+        errorCode === GRPC_CODES.RESOURCE_EXHAUSTED &&
+        driver?.spec.nodeAllocatableUpdatePeriodSeconds !== undefined
+      ) {
+        await drivers.tellLimit(wanted.driver, signal);
+        throw new AttachLimitError(`Node has reached its volume attachment limit, rejecting pod: ${why}`);
+      }
       if (why !== undefined) throw new StatusError('InternalError', `the volume cannot be attached: ${why}`);
       await host.clock.sleepMs(ATTACH_LOOK_MS, signal);
     }
@@ -127,12 +132,12 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
   ): Promise<void> => {
     const { driver, handle, claimed } = wanted;
     const { node, capabilities } = drivers.get(driver);
-    const object = await driverObject(driver, signal);
+    const object = await drivers.objectOf(driver, signal);
     const lifecycle = claimed === undefined ? 'Ephemeral' : 'Persistent';
     if (!(object?.spec.volumeLifecycleModes ?? ['Persistent']).includes(lifecycle))
       throw new StatusError('BadRequest', `volume mode "${lifecycle}" not supported by driver ${driver}`);
     const isAttached = claimed !== undefined && object?.spec.attachRequired !== false;
-    const publishContext = isAttached ? await attachment(wanted, signal) : {};
+    const publishContext = isAttached ? await attachment(wanted, object, signal) : {};
     const { fsGroup } = pod.spec?.securityContext ?? {};
     const isBlock = claimed?.volume.spec?.volumeMode === 'Block';
     const volumeCapability = capabilityOf({ ...wanted, fsGroup, isBlock }, capabilities);
@@ -194,7 +199,7 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
     const isMounted = (await mountsBelow(path)).includes(path);
     const isComplete = isMounted && (await readVolumeData(folder))?.group !== 'pending';
     const wantsAgain = async (): Promise<boolean> =>
-      (await isDue(path)) && (await driverObject(wanted.driver, signal))?.spec.requiresRepublish === true;
+      (await isDue(path)) && (await drivers.objectOf(wanted.driver, signal))?.spec.requiresRepublish === true;
     if (!isComplete || (await wantsAgain()))
       await turns.run(`${wanted.driver}/${wanted.handle}`, async () =>
         publish(pod, wanted, folder, isComplete, signal),
@@ -309,6 +314,6 @@ export function csiPlugin(host: VolumeHost, drivers: CsiDrivers): VolumePlugin &
 async function removeFolder(folder: string): Promise<void> {
   await unmountBelow(folder);
   for (const entry of await readdir(folder, { withFileTypes: true }).catch(() => []))
-    if (entry.isFile()) await rm(join(folder, entry.name));
+    await (entry.isFile() ? rm : rmdir)(join(folder, entry.name));
   await unmountVolume(folder);
 }
