@@ -45,6 +45,7 @@ import { podEventSink } from './pod-event-sink.ts';
 import { allContainers, podUid } from './pod-identity.ts';
 import { ProbeResultStore } from './probes/probe-result-store.ts';
 import type { RuntimeMetrics } from './runtime-metrics.ts';
+import { WorkMetrics } from './work-metrics.ts';
 import { shrinkRefusal } from './resize-allocation.ts';
 import { POD_UID } from './runtime/cri-labels.ts';
 import { RuntimeHealth } from './node/runtime-health.ts';
@@ -293,6 +294,7 @@ function makeDeps(context: KubeletContext, later: Later): KubeletDeps {
     letGo: later.letGo,
     evictions: later.evictions,
     containerMetrics: new ContainerMetrics(metrics.registry),
+    workMetrics: new WorkMetrics(metrics.registry, clock),
     runtimeMetrics: async () => metrics.registry.metrics(),
     cgroups: makeCgroups(parts, options, board),
     httpHook: parts.httpHook,

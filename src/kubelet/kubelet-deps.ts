@@ -5,6 +5,7 @@ import type { Images, Runtime } from '../host/cri/cri.ts';
 import type { Log } from '../process/log.ts';
 import type { Slots } from '../process/slots.ts';
 import type { ContainerMetrics } from './container-metrics.ts';
+import type { WorkMetrics } from './work-metrics.ts';
 import type { LimitFacts } from './container/container-resources.ts';
 import type { BoardResources } from './container/downward-value.ts';
 import type { DevicePlugins } from './devices/device-plugins.ts';
@@ -42,6 +43,7 @@ export interface KubeletDeps {
   readonly probeResults: ProbeResults;
   readonly probeCounts: ProbeCounts;
   readonly containerMetrics: ContainerMetrics;
+  readonly workMetrics: WorkMetrics;
   readonly devices: Pick<DevicePlugins, 'give'>;
   readonly sandboxSlots: Slots;
   readonly cgroups: PodCgroups;

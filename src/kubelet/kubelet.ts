@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { join } from 'node:path';
 import type { Node, Pod } from '../api/objects.ts';
 import { isPodActive, isPodTerminal } from '../api/pod-facts.ts';
+import type { CgroupCounters } from '../host/cgroup-counters.ts';
 import type { Informer } from '../client/informer.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { runTogether } from '../process/run-together.ts';
@@ -73,6 +74,7 @@ export class Kubelet implements KubeletView {
       runtime: deps.runtime,
       clock,
       log,
+      metrics: deps.workMetrics,
       onChange: (uid) => this.#workers.poke(uid),
       onBack: () => this.#workers.retryAll(),
     });
@@ -137,6 +139,10 @@ export class Kubelet implements KubeletView {
 
   async runtimeMetrics(): Promise<string> {
     return this.#options.deps.runtimeMetrics();
+  }
+
+  async cgroupCounters(pod: Pod, containerId: string): Promise<CgroupCounters> {
+    return this.#options.deps.cgroups.countersOf(pod, containerId);
   }
 
   async claimUsage(): Promise<readonly ClaimUsage[]> {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { errorText } from '../api/error-text.ts';
 import type { Pod, PodStatus } from '../api/objects.ts';
 import { isTerminalPhase } from '../api/pod-facts.ts';
+import { AttachLimitError, type MountedVolume } from './volumes/volume-plugin.ts';
 import type { StartFailure } from './status/container-statuses.ts';
 import { podDir } from './kubelet-paths.ts';
 import { killPod } from './kill-pod.ts';
@@ -67,7 +68,12 @@ export class PodSyncer {
   }
 
   /** Brings the runtime to the pod's spec and says how it stands. @throws what is to be tried again */
-  async sync(given: Pod, signal: AbortSignal): Promise<SyncOutcome> {
+  async sync(pod: Pod, signal: AbortSignal): Promise<SyncOutcome> {
+    const kind = isNew(pod) ? 'create' : 'sync';
+    return this.#deps.workMetrics.time('kubelet_pod_worker', kind, async () => this.#sync(pod, signal));
+  }
+
+  async #sync(given: Pod, signal: AbortSignal): Promise<SyncOutcome> {
     const deps = this.#deps;
     const refusal = isNew(given) ? await deps.refuseByLabels(given, signal) : undefined;
     if (refusal !== undefined) return { isTerminal: true, verdict: this.refuse(given, refusal) };
@@ -92,9 +98,13 @@ export class PodSyncer {
       throw new Error(message);
     }
     await deps.hold(pod, signal);
-    await deps.cgroups.ensure(pod);
+    await deps.workMetrics.time('kubelet_cgroup_manager', 'create', async () => deps.cgroups.ensure(pod));
     await mkdir(podDir(deps.paths, podUid(pod)), { recursive: true, mode: 0o750 });
     const volumes = await this.#setupVolumes(pod, signal);
+    if (volumes instanceof AttachLimitError) {
+      const verdict = this.refuse(pod, { reason: 'VolumeAttachmentLimitExceeded', message: volumes.message });
+      return { isTerminal: true, verdict };
+    }
     await this.#prepareDevices(pod, signal);
     deps.probes.addPod(pod);
     const result = await syncRuntime(deps, pod, runtimePod, volumes, signal);
@@ -200,6 +210,7 @@ export class PodSyncer {
     const status = this.#make(pod, runtimePod, isTerminal, verdict);
     const progress = isTerminal ? undefined : resizeProgress(pod, this.#before(pod), status);
     if (progress !== undefined) this.#deps.events.emit(pod, progress);
+    this.#deps.workMetrics.compare(this.#before(pod), status);
     this.#statuses.set(pod, isTerminal ? status : withoutEnd(status, this.#before(pod)));
     return status;
   }
@@ -232,11 +243,13 @@ export class PodSyncer {
     this.#failures.set(uid, all);
   }
 
-  async #setupVolumes(pod: Pod, signal: AbortSignal): Promise<Awaited<ReturnType<KubeletDeps['volumes']['setupPod']>>> {
+  async #setupVolumes(pod: Pod, signal: AbortSignal): Promise<ReadonlyMap<string, MountedVolume> | AttachLimitError> {
     try {
-      return await this.#deps.volumes.setupPod(pod, signal);
+      const { workMetrics, volumes } = this.#deps;
+      return await workMetrics.time('storage_operation', 'volume_mount', async () => volumes.setupPod(pod, signal));
     } catch (error) {
       signal.throwIfAborted();
+      if (error instanceof AttachLimitError) return error;
       this.#deps.events.emit(pod, { type: 'Warning', reason: 'FailedMount', message: errorText(error) });
       throw error;
     }

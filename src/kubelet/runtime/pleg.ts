@@ -3,12 +3,14 @@ import type { Clock } from '../../process/clock.ts';
 import type { Runtime } from '../../host/cri/cri.ts';
 import type { Log } from '../../process/log.ts';
 import { pause } from '../../process/pause.ts';
+import type { WorkMetrics } from '../work-metrics.ts';
 import { POD_UID } from './cri-labels.ts';
 
 interface PlegOptions {
   readonly runtime: Runtime;
   readonly clock: Clock;
   readonly log: Log;
+  readonly metrics?: WorkMetrics;
   /** Something of the pod changed in the runtime. */
   readonly onChange: (podUid: string) => void;
   /** The runtime answers again after it did not: what failed meanwhile may be tried now. */
@@ -67,11 +69,12 @@ export class Pleg {
   }
 
   async #relistForEver(signal: AbortSignal): Promise<void> {
-    const { clock, log, onBack } = this.#options;
+    const { clock, log, metrics, onBack } = this.#options;
     let hasComplained = false;
     while (!signal.aborted) {
       try {
-        await this.relist(signal);
+        const relist = async (): Promise<void> => this.relist(signal);
+        await (metrics?.time('kubelet_pleg_relist', '', relist) ?? relist());
         if (hasComplained) {
           log.info('the runtime is listed again');
           onBack();

@@ -5,6 +5,7 @@ import type { Pod } from '../../api/objects.ts';
 import { podRequests } from '../../api/pod-requests.ts';
 import { qosClass } from '../../api/qos-class.ts';
 import { memoryLimit, neededBytes } from '../../host/board-cgroup.ts';
+import { type CgroupCounters, readCgroupCounters } from '../../host/cgroup-counters.ts';
 import type { Log } from '../../process/log.ts';
 import { cpuShares, cpuWeight, PERIOD_US, podLimits } from '../container/container-resources.ts';
 import type { PodLimits } from '../container/container-resources.ts';
@@ -58,6 +59,13 @@ export class PodCgroups {
   parentOf(pod: Pod): string {
     const { driver, root } = this.#options;
     return cgroupParent(podCgroupPath(pod), driver, root);
+  }
+
+  /** What the kernel has counted for a container, in the group that containerd gives it. */
+  async countersOf(pod: Pod, containerId: string): Promise<CgroupCounters> {
+    const { driver, version, mount } = this.#options;
+    const own = driver === 'systemd' ? `cri-containerd-${containerId}.scope` : containerId;
+    return readCgroupCounters({ sys: join(mount, '../..'), version }, join(this.parentOf(pod), own));
   }
 
   /** Makes `kubepods` and the classes below it, with the limit of all pods together. */

@@ -1,4 +1,5 @@
 import type { Node, Pod } from '../../api/objects.ts';
+import type { CgroupCounters } from '../../host/cgroup-counters.ts';
 import type { Images, Runtime } from '../../host/cri/cri.ts';
 import type { ClaimUsage } from '../volumes/claim-usage.ts';
 import type { MetricFamily } from './metric-text.ts';
@@ -27,6 +28,8 @@ export interface KubeletView {
   evictions(): ReadonlyMap<string, number>;
   /** What the runtime was asked for and how containers ended, for `/metrics`. */
   runtimeMetrics(): Promise<string>;
+  /** What the kernel has counted for a container that runs. */
+  cgroupCounters(pod: Pod, containerId: string): Promise<CgroupCounters>;
   /** How full the volumes of claims are. */
   claimUsage(): Promise<readonly ClaimUsage[]>;
   /** `/metrics/probes` */

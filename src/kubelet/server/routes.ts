@@ -3,6 +3,7 @@ import { StatusError } from '../../api/status.ts';
 import type { KubeletServerOptions } from '../kubelet-options.ts';
 import { boardConsole } from './board-console.ts';
 import { containerLogs } from './container-logs.ts';
+import { cgroupMetrics } from './cgroup-metrics.ts';
 import { claimMetrics } from './claim-metrics.ts';
 import type { Handler, UpgradeHandler } from './kubelet-call.ts';
 import { sendJson, sendText } from './kubelet-call.ts';
@@ -78,7 +79,11 @@ function metricsHandler(
         metricText(claimMetrics(await view.claimUsage())),
         (await options.moreMetrics?.()) ?? '',
       ].join('\n'),
-    cadvisor: async () => metricText(cadvisorMetrics(await usage.read(), { cores: availableParallelism() })),
+    cadvisor: async () => {
+      const now = await usage.read();
+      const machine = { cores: availableParallelism() };
+      return metricText([...cadvisorMetrics(now, machine), ...(await cgroupMetrics(now, view))]);
+    },
     resource: async () => metricText(resourceMetrics(await usage.read())),
     probes: async () => metricText(view.probeMetrics()),
   };

@@ -185,7 +185,8 @@ function sandboxLabels({ pod }: PodUsage): Labels {
   return { container: '', id: cgroupOf(pod), image: '', name: '', ...podLabels(pod) };
 }
 
-function containerLabels({ pod, containers }: PodUsage, id: string): Labels {
+/** cAdvisor's labels of a container. */
+export function containerLabels({ pod, containers }: PodUsage, id: string): Labels {
   const name = containers.find(({ stats }) => stats.id === id)?.stats.name ?? '';
   const image = pod.status?.containerStatuses?.find((one) => one.name === name)?.image ?? '';
   return { container: name, id: `${cgroupOf(pod)}/${id}`, image, name: id, ...podLabels(pod) };
