@@ -12,7 +12,7 @@ user: pi # who logs in to the boards
 # wifi: { name: 'home', password: 'your password', country: DE }
 release: dist/bramble-arm64.tar.gz # made by: npm run release
 boards:
-  c1: { role: control, address: 192.168.1.51 } # 1, 3 or 5 of these; the first founds the cluster
+  c1: { role: control, address: 192.168.1.51 } # 1, 3, 5 or 7 of these; the first founds the cluster
   c2: { role: control, address: 192.168.1.52 }
   c3: { role: control, address: 192.168.1.53 }
   w1: { role: worker, address: 192.168.1.61 }

@@ -9,7 +9,7 @@ all:
     bramble_load_balancer_addresses: 192.168.1.200-192.168.1.219
     # The release to copy to the boards; the path is relative to ansible/ (or absolute).
     bramble_release: ../dist/bramble-arm64.tar.gz # made by: npm run release
-control: # 1, 3 or 5 boards; the first founds the cluster
+control: # 1, 3, 5 or 7 boards; the first founds the cluster
   hosts:
     c1: { ansible_host: 192.168.1.51 }
     c2: { ansible_host: 192.168.1.52 }

@@ -1,6 +1,6 @@
 # Makes boards with a blank Debian 12/13 or Raspberry Pi OS into one cluster, and brings a new release to boards that are one:
 #   ansible-playbook -i inventory.yml site.yml
-# Groups: `control` (1, 3 or 5 boards; the first founds the cluster) and `workers`. A second run changes nothing.
+# Groups: `control` (1, 3, 5 or 7 boards; the first founds the cluster) and `workers`. A second run changes nothing.
 - name: Boards of the bramble
   hosts: control:workers
   become: true

@@ -31,7 +31,7 @@ export function registerRackCommands(program: Command): void {
   program
     .command('up')
     .description('make a rack of boards on this machine and wait until it is a cluster')
-    .option('--control <count>', `boards that hold the store: 1, 3 or 5 (default: ${control})`, wholeNumber)
+    .option('--control <count>', `boards that hold the store: 1, 3, 5 or 7 (default: ${control})`, wholeNumber)
     .option('--workers <count>', `boards that only run pods: 0 to 20 (default: ${workers})`, wholeNumber)
     .option('--subnet <cidr>', `network of the boards (default: ${subnet})`)
     .option('--api-port <port>', 'port on this machine that leads to the Kubernetes API (default: none)', wholeNumber)

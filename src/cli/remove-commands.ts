@@ -33,7 +33,7 @@ export function registerRemoveCommands(program: Command): void {
         ),
       ),
   );
-  add('promote <board...>', 'make workers control boards: one control board grows to three, three to five').action(
+  add('promote <board...>', 'make workers control boards: one control board grows to three, five or seven').action(
     async (names: string[], flags: Flags) => {
       await withCluster(flags, 'board', async (client, config) => {
         const boards = await openBoards(client, config);

@@ -3,7 +3,7 @@ import { addressAt, formatSubnet, overlaps, parseSubnet } from './subnet.ts';
 
 /** What a user may choose about a rack. */
 export interface RackOptions {
-  /** Boards that hold the store: 1, 3 or 5. */
+  /** Boards that hold the store: 1, 3, 5 or 7. */
   readonly control: number;
   /** Boards that only run pods: 0 to 20. */
   readonly workers: number;
@@ -104,7 +104,7 @@ function wrongOptions({ control, workers, subnet, apiPort, memoryMib }: RackOpti
   const wrong: string[] = [];
   const isWhole = (value: number, min: number, max: number): boolean =>
     Number.isInteger(value) && value >= min && value <= max;
-  if (![1, 3, 5].includes(control)) wrong.push(`control must be 1, 3 or 5 boards: got ${control}`);
+  if (![1, 3, 5, 7].includes(control)) wrong.push(`control must be 1, 3, 5 or 7 boards: got ${control}`);
   if (!isWhole(workers, 0, WORKERS_MAX)) wrong.push(`workers must be 0 to ${WORKERS_MAX} boards: got ${workers}`);
   if (!isWhole(memoryMib, MEMORY_MIB_MIN, 2 ** 20)) {
     wrong.push(`memory must be at least ${MEMORY_MIB_MIN} MiB: got ${memoryMib}`);

@@ -5,7 +5,7 @@ import { variableOf } from './setting.ts';
 import { SETTINGS, type Settings, settingRows } from './settings-table.ts';
 import type { ShelfFile } from './shelf-file.ts';
 
-const CONTROL_COUNTS = [1, 3, 5];
+const CONTROL_COUNTS = [1, 3, 5, 7];
 /** Ansible takes these for a group, or for the machine that it runs on. */
 const RESERVED_NAMES = ['all', 'localhost', 'ungrouped'];
 /** Each board gets a /24 of the pods' addresses. */
@@ -19,7 +19,7 @@ export function checkTogether(shelf: ShelfFile): readonly string[] {
   const control = boards.filter(([, { role }]) => role === 'control').map(([name]) => name);
   const wrong = checkValues(shelf, '');
   if (!CONTROL_COUNTS.includes(control.length))
-    wrong.push(`boards: 1, 3 or 5 must have the role control, so that a majority can go on: got ${control.length}`);
+    wrong.push(`boards: 1, 3, 5 or 7 must have the role control, so that a majority can go on: got ${control.length}`);
   if (shelf.founder !== undefined && !control.includes(shelf.founder))
     wrong.push(`founder: must be a control board: got "${shelf.founder}"`);
   for (const [name, board] of boards) {

@@ -7,7 +7,7 @@ import { settingRows } from './settings-table.ts';
 export function shelfSchema(): Schema {
   const role = {
     ...oneOf('control', 'worker'),
-    description: 'control keeps the cluster (1, 3 or 5); worker runs pods.',
+    description: 'control keeps the cluster (1, 3, 5 or 7); worker runs pods.',
   };
   const boards: Schema = {
     type: 'object',

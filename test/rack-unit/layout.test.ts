@@ -46,7 +46,7 @@ void t.test('planLayout() names every wrong option in one line', (t) => {
   t.throws(() => planLayout(wrong), {
     name: 'RackError',
     message:
-      'control must be 1, 3 or 5 boards: got 2; workers must be 0 to 20 boards: got 21; ' +
+      'control must be 1, 3, 5 or 7 boards: got 2; workers must be 0 to 20 boards: got 21; ' +
       'memory must be at least 256 MiB: got 64; api-port must be 1 to 65535: got 0; ' +
       'subnet must have a prefix of 16 to 26: got 10.77.0.0/27',
   });

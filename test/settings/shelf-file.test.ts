@@ -23,7 +23,7 @@ const REFUSED: readonly (readonly [value: unknown, problem: string])[] = [
   [{ boards: { C1: one.c1 } }, 'the name boards.C1: must be a name of lower-case letters, digits and "-": got "C1"'],
   [{ boards: { c1: { role: 'king' } } }, 'boards.c1.role: must be control or worker: got "king"'],
   [{ boards: { c1: { role: 'control', address: '192.168.1' } } }, 'boards.c1.address: must be an IPv4 address'],
-  [{ boards: { ...one, c2: { role: 'control' } } }, 'boards: 1, 3 or 5 must have the role control'],
+  [{ boards: { ...one, c2: { role: 'control' } } }, 'boards: 1, 3, 5 or 7 must have the role control'],
   [
     { boards: { ...one, w1: { role: 'worker', address: '192.168.1.51' } } },
     'boards.w1.address: 192.168.1.51 is the address of boards.c1.address, too',

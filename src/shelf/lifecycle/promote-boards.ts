@@ -44,9 +44,9 @@ function whyNotPromoted(boards: readonly KnownBoard[], members: readonly StoreMe
   // A board that is half way is not healthy yet.
   const settled = boards.filter(({ link, state }) => link.isControl || state.role === 'worker');
   return [
-    ...(boards.length === 3 || boards.length === 5
+    ...([3, 5, 7].includes(boards.length)
       ? []
-      : [`that would make ${boards.length} control boards, and it takes 3 or 5`]),
+      : [`that would make ${boards.length} control boards, and it takes 3, 5 or 7`]),
     ...strays.map(({ name }) => `${name} is still a member of the store: name it too, or bramble board remove ${name}`),
     ...(versions.size > 1 ? [`the boards run different releases (${[...versions].join(', ')}): bramble upgrade`] : []),
     ...obstacles(settled, []),

@@ -80,7 +80,7 @@ void t.test('a removal that ends before or after any of its requests is finished
   }
 });
 
-void t.test('a promotion is refused for a count other than 3 or 5, and for a board that is not well', async (t) => {
+void t.test('a promotion is refused for a count other than 3, 5 or 7, and for a board that is not well', async (t) => {
   const names = ['c1', 'w1', 'w2'];
   const shelf = new ModelShelf(names);
   const options = { ...shelf.options, client: modelCluster(names).client, boards: shelf.boards, caHash: '', agree };
