@@ -13,6 +13,8 @@ export interface Image {
   readonly above?: readonly TarEntry[];
   readonly entrypoint?: readonly string[];
   readonly command?: readonly string[];
+  /** Root, if absent. */
+  readonly user?: string;
 }
 
 const PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -53,7 +55,7 @@ export function manifestOf(image: Image, addBlob: (mediaType: string, content: B
   const config = {
     architecture: image.architecture,
     os: 'linux',
-    config: { Env: [PATH], Entrypoint: image.entrypoint, Cmd: image.command },
+    config: { Env: [PATH], Entrypoint: image.entrypoint, Cmd: image.command, User: image.user },
     rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
     history: layers.map(() => ({ created_by: 'bramble rack' })),
   };

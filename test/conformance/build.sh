@@ -7,7 +7,7 @@ dir=${1:?a folder outside the checkout}
 shift
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$dir/module" "$dir/bin"
-cp "$here/go.mod" "$here/go.sum" "$dir/module/"
+cp -r "$here/go.mod" "$here/go.sum" "$here/stand-ins" "$dir/module/"
 cd "$dir/module"
 export GOFLAGS=-mod=mod GOWORK=off CGO_ENABLED=0
 
@@ -22,6 +22,10 @@ build() {
   case $1 in
   agnhost) nice go build -ldflags "$flags" -o "$dir/bin/$1" $module/test/images/agnhost ;;
   nnp) nice go build -ldflags "$flags" -o "$dir/bin/$1" $module/test/images/nonewprivs ;;
+  regression-issue-74839) nice go build -ldflags "$flags" -o "$dir/bin/$1" "$module/test/images/$1" ;;
+  *-stand-in) nice go build -ldflags "$flags" -o "$dir/bin/$1" "./stand-ins/${1%-stand-in}" ;;
+  csi-provisioner) sh "$here/../csi/build.sh" "$dir/csi" && ln -f "$dir"/csi/bin/csi-* "$dir/bin/" ;;
+  crictl) GOBIN=$dir/bin GOFLAGS='' nice go install sigs.k8s.io/cri-tools/cmd/crictl@v1.37.0 ;;
   ginkgo) nice go build -o "$dir/bin/$1" github.com/onsi/ginkgo/v2/ginkgo ;;
   e2e.test) nice go test -c -vet=off -ldflags "$flags" -o "$dir/bin/$1" $module/test/e2e ;;
   sample-apiserver) nice go build -ldflags "$flags" -o "$dir/bin/$1" k8s.io/sample-apiserver ;;
@@ -32,7 +36,8 @@ build() {
   echo "$1"
 }
 
-[ $# -gt 0 ] || set -- agnhost nnp sample-apiserver ginkgo e2e.test \
+[ $# -gt 0 ] || set -- agnhost nnp sample-apiserver regression-issue-74839 ginkgo e2e.test \
+  csi-stand-in csi-provisioner cloud-stand-in crictl \
   kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl etcd pebble
 for program; do build "$program"; done
 

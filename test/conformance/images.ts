@@ -14,11 +14,13 @@ import { ociArchive } from '../../src/images/oci-archive.ts';
 import type { Image } from '../../src/images/oci-archive.ts';
 import type { TarEntry } from '../../src/images/tar.ts';
 import { debianBin, fetchDebianPrograms } from '../debian-programs.ts';
+import { condaPackage } from '../homelab/packaged.ts';
 
 /** Packages of the agnhost image whose programs tests call. */
 const PACKAGES =
-  'bash,curl,wget,bind9-dnsutils,netcat-openbsd,iproute2,iputils-ping,iperf,util-linux,bsdextrautils,procps,nginx-light';
+  'bash,curl,wget,bind9-dnsutils,netcat-openbsd,iproute2,iputils-ping,iperf,util-linux,bsdextrautils,procps,nginx-light,net-tools,conntrack';
 const REGISTRY = 'registry.k8s.io/e2e-test-images';
+const STORAGE = 'registry.k8s.io/sig-storage';
 
 type Content = Omit<Image, 'name' | 'architecture' | 'layer'> & Partial<Pick<Image, 'layer'>>;
 
@@ -31,6 +33,11 @@ async function contents(folder: string): Promise<Readonly<Record<string, Content
     mode: 0o755,
     content: await readFile(path),
   });
+  const alone = async (built: string, name = built): Promise<Content> => ({
+    entrypoint: [`/${name}`],
+    layer: [await program(join(folder, 'bin', built), name)],
+  });
+  const shell = { command: ['sh'], above: await busybox(program) };
   const data = Buffer.from('{"image": "nautilus.jpg"}');
   return {
     [`${REGISTRY}/kitten:1.8`]: {
@@ -40,9 +47,14 @@ async function contents(folder: string): Promise<Readonly<Record<string, Content
         { name: 'etc/os-release', kind: 'file', content: Buffer.from('NAME="Alpine Linux"\n') },
       ],
     },
-    [`${REGISTRY}/agnhost:2.66.1`]: { entrypoint: ['/agnhost'], command: ['pause'] },
+    [`${REGISTRY}/agnhost:2.66.1`]: {
+      entrypoint: ['/agnhost'],
+      command: ['pause'],
+      above: [await program(join(await condaPackage('coredns', folder), 'bin/coredns'), 'coredns')],
+    },
     [`${REGISTRY}/agnhost:2.55`]: { entrypoint: ['/agnhost'], command: ['pause'] },
-    [`${REGISTRY}/busybox:1.37.0-2`]: { command: ['sh'], above: await busybox(program) },
+    [`${REGISTRY}/busybox:1.37.0-2`]: shell,
+    [`${REGISTRY}/busybox:1.36.1-1`]: shell,
     [`${REGISTRY}/glibc-dns-testing:2.1.1`]: { command: ['sh'] },
     [`${REGISTRY}/nautilus:1.8`]: {
       entrypoint: ['/agnhost'],
@@ -52,10 +64,19 @@ async function contents(folder: string): Promise<Readonly<Record<string, Content
     [`${REGISTRY}/nginx:1.27.0-2`]: { command: ['nginx', '-g', 'daemon off;'] },
     [`${REGISTRY}/nginx:1.28.0-2`]: { command: ['nginx', '-g', 'daemon off;'] },
     [`${REGISTRY}/nonewprivs:1.4`]: { command: ['nnp'] },
-    [`${REGISTRY}/sample-apiserver:1.29.2`]: {
-      entrypoint: ['/sample-apiserver'],
-      layer: [await program(join(folder, 'bin/sample-apiserver'), 'sample-apiserver')],
+    [`${REGISTRY}/nonroot:1.5`]: { command: ['sh'], user: '1234' },
+    [`${REGISTRY}/regression-issue-74839:1.5`]: await alone('regression-issue-74839'),
+    [`${REGISTRY}/sample-apiserver:1.29.2`]: await alone('sample-apiserver'),
+    [`${STORAGE}/csi-node-driver-registrar:v2.17.0`]: await alone('csi-node-driver-registrar'),
+    [`${STORAGE}/csi-provisioner:v6.3.0`]: await alone('csi-provisioner'),
+    [`${STORAGE}/csi-resizer:v2.2.0`]: await alone('csi-resizer'),
+    // These two hold a stand-in: see stand-ins/csi/.
+    [`${STORAGE}/csi-attacher:v4.12.0`]: await alone('csi-stand-in', 'csi-attacher'),
+    [`${STORAGE}/hostpathplugin:v1.17.1`]: {
+      entrypoint: ['/hostpathplugin'],
+      above: [await program(join(folder, 'bin/csi-stand-in'), 'hostpathplugin')],
     },
+    'registry.k8s.io/build-image/distroless-iptables:v0.9.10': { command: ['sh'] },
     'registry.k8s.io/etcd:3.7.0-0': {
       entrypoint: ['etcd'],
       above: [await program(join(debianBin('trixie'), 'etcd'), 'usr/local/bin/etcd')],

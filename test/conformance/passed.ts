@@ -17,7 +17,7 @@ interface Result {
   readonly area: string;
   readonly name: string;
   readonly isBeyond: boolean;
-  readonly state: 'passed' | 'failed' | 'not run';
+  readonly state: 'passed' | 'failed' | 'not run' | `skips itself: ${string}`;
 }
 
 /** Without its tags, which change their place from one version to the next. */
@@ -28,18 +28,26 @@ function plain(name: string): string {
     .trim();
 }
 
+function unescaped(text: string): string {
+  return text.replace(/&[#\w]+;/g, (entity) => entities[entity] ?? entity);
+}
+
+function stateOf(status: string | undefined, whySkipped: string | undefined): Result['state'] {
+  if (whySkipped !== undefined) return `skips itself: ${plain(unescaped(whySkipped)).replace(/, got .*/, '')}`;
+  // A test that the end of the whole run has cut off has neither passed nor failed.
+  return status === 'passed' ? status : status === 'failed' || status === 'panicked' ? 'failed' : 'not run';
+}
+
 function results(xml: string): Result[] {
-  return Array.from(xml.matchAll(/<testcase name="([^"]*)"[^>]* status="([a-z]*)"/g)).flatMap(
-    ([, escaped = '', status]) => {
-      const name = escaped.replace(/&[#\w]+;/g, (entity) => entities[entity] ?? entity);
-      const area = /^\[It\] \[(sig-[a-z-]+)\] /.exec(name)?.[1];
-      // A test that the end of the whole run has cut off has neither passed nor failed.
-      const state = status === 'passed' ? status : status === 'failed' || status === 'panicked' ? 'failed' : 'not run';
-      return area === undefined
-        ? []
-        : [{ area, name: plain(name), isBeyond: !new RegExp(NOT_BEYOND).test(name), state }];
-    },
+  const cases = xml.matchAll(
+    /<testcase name="([^"]*)"[^>]* status="([a-z]*)"[^>]*>(?:\s*<skipped message="skipped - ([^"]*)")?/g,
   );
+  return Array.from(cases).flatMap(([, escaped = '', status, whySkipped]) => {
+    const name = unescaped(escaped);
+    const area = /^\[It\] \[(sig-[a-z-]+)\] /.exec(name)?.[1];
+    const isBeyond = !new RegExp(NOT_BEYOND).test(name);
+    return area === undefined ? [] : [{ area, name: plain(name), isBeyond, state: stateOf(status, whySkipped) }];
+  });
 }
 
 function readLines(file: string): string[] {
@@ -77,7 +85,12 @@ function keepBeyond(area: string, tests: readonly Result[]): void {
   for (const test of tests) {
     const before = states.get(test.name) ?? 'not run';
     if (before === 'passed' && test.state === 'failed') lost(test);
-    states.set(test.name, before === 'not run' || test.state === 'passed' ? test.state : before);
+    states.set(
+      test.name,
+      test.state === 'passed' || (test.state !== 'not run' && /^(not run|failed|skips)/.test(before))
+        ? test.state
+        : before,
+    );
   }
   writeLines(
     file,

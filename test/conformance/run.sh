@@ -27,8 +27,21 @@ for board in $(nodes -l '!node-role.kubernetes.io/control-plane'); do
   on ls -q | grep -q e2e-test-images/agnhost:2.66.1 || on import - <"$dir/images.tar" >/dev/null &
 done
 wait
+# Tests beyond conformance skip themselves without zones, a second runtime handler and the number of Nodes.
+if [ -n "${BEYOND:-}" ]; then
+  zone=0
+  for board in $(nodes); do
+    zone=$((zone % 3 + 1))
+    kubectl --kubeconfig .rack/kubeconfig label --overwrite node "$board" "topology.kubernetes.io/zone=zone-$zone" >/dev/null
+    node src/main.ts rack exec "$board" -- sh -c 'grep -q test-handler "$0" && exit
+      printf "%s\n" "[plugins.\"io.containerd.grpc.v1.cri\".containerd.runtimes.test-handler]" \
+        "runtime_type = \"io.containerd.runc.v2\"" >>"$0" && systemctl restart containerd' /etc/containerd/config.toml
+  done
+  E2E_FLAGS="-num-nodes=$(nodes -l '!node-role.kubernetes.io/control-plane' | wc -w) ${E2E_FLAGS:-}"
+fi
 
 report=$PWD/.rack/conformance
+rm -rf "$report"
 mkdir -p "$report"
 node test/fake/registry-process.ts "$dir/layout" 5099 >/dev/null &
 registry=$!
