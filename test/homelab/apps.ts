@@ -9,8 +9,10 @@ export interface App {
   readonly name: string;
   /** Programs of `programs.txt` that it runs, with their custom kinds; it is skipped where they could not be built. */
   readonly programs?: readonly string[];
-  /** Programs of `packaged.ts` that it runs. Its manifest is then in `apps/real/`. */
+  /** Programs of `packaged.ts` and `environments.ts` that it runs. Its manifest is then in `apps/real/`. */
   readonly packaged?: readonly string[];
+  /** Another app of `apps/real/` that it needs, of which it gets one of its own in its namespace. */
+  readonly beside?: { readonly app: string; readonly namespace: string };
   /** What this machine must have; a text says what it lacks. */
   readonly lacks?: () => string | undefined;
   /** It empties boards or takes the others' addresses: it waits until they are through. */
@@ -460,6 +462,13 @@ function web(name: string, ingress: string, host: string, namespace = name): App
 }
 
 /** An app's manifest, as text. */
-export function manifestOf({ name, packaged }: App): string {
-  return readFileSync(join(import.meta.dirname, packaged === undefined ? 'apps' : 'apps/real', `${name}.yaml`), 'utf8');
+export function manifestOf({ name, packaged, beside }: App): string {
+  const read = (app: string): string =>
+    readFileSync(join(import.meta.dirname, packaged === undefined ? 'apps' : 'apps/real', `${app}.yaml`), 'utf8');
+  if (beside === undefined) return read(name);
+  const others = read(beside.app)
+    .replaceAll(`namespace: ${beside.app}`, `namespace: ${beside.namespace}`)
+    .split('---\n')
+    .filter((object) => !/^kind: (Namespace|Ingress)$/m.test(object));
+  return [read(name), ...others].join('---\n');
 }

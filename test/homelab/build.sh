@@ -12,6 +12,16 @@ export CGO_ENABLED=0 GOFLAGS=-mod=mod GOWORK=off GOGC=400
 # The programs have little to do, and optimising them takes most of the build's time.
 quickly='all=-N -l -dwarf=false'
 
+# What a program's own go.mod replaces and it cannot do without. Flux gets an earlier patch of `artifact` than it names, since
+# not every proxy serves that one.
+replacements() {
+  digest=github.com/opencontainers/go-digest artifact=github.com/fluxcd/pkg/artifact
+  case $1 in
+  */fluxcd/*) echo "-replace $digest=$digest@v1.0.1-0.20220411205349-bde1400a84be -replace $artifact=$artifact@v0.18.0" ;;
+  */node-feature-discovery) echo "-replace $1/api/nfd=$1/api/nfd@v0.20.1" ;;
+  esac
+}
+
 grep -v '^#' "$here/programs.txt" | while read -r name version package kinds; do
   [ -e "$dir/bin/$name" ] && continue
   case " $* " in '  ' | ' --kinds ' | *" $name "*) ;; *) continue ;; esac
@@ -22,7 +32,7 @@ grep -v '^#' "$here/programs.txt" | while read -r name version package kinds; do
     mkdir -p "$folder"
     printf 'module homelab\n\ngo 1.26\n' >"$folder/go.mod"
     # kube-openapi has no releases: where this tag, made by mistake, is asked for, programs replace it as here.
-    (cd "$folder" && go mod edit -require "$version" -replace "k8s.io/kube-openapi@v0.31.0=$openapi")
+    (cd "$folder" && go mod edit -require "$version" -replace "k8s.io/kube-openapi@v0.31.0=$openapi" $(replacements "$module"))
   fi
   if [ -n "$kinds" ]; then
     source=$(cd "$folder" && go mod download -json "$version" | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')

@@ -17,7 +17,8 @@ export async function installImages(rack: Rack, folder: string, apps: readonly A
   await mkdir(folder, { recursive: true });
   const tree = await treeOf(rack);
   if (apps.some(({ packaged }) => packaged === undefined)) await install(rack, PLAYER, () => playerImage(tree, folder));
-  for (const name of new Set(apps.flatMap(({ programs = [] }) => programs))) await installProgram(rack, folder, name);
+  for (const { programs = [], packaged } of apps)
+    for (const name of programs) await installProgram(rack, folder, name, packaged !== undefined);
   for (const name of new Set(apps.flatMap(({ packaged = [] }) => packaged)))
     await install(
       rack,
@@ -28,11 +29,11 @@ export async function installImages(rack: Rack, folder: string, apps: readonly A
 }
 
 /** Brings one program's image to every board that lacks it, if the program is there. */
-export async function installProgram(rack: Rack, folder: string, name: string): Promise<void> {
+export async function installProgram(rack: Rack, folder: string, name: string, isForWorkers = false): Promise<void> {
   const program = join(folder, 'bin', name);
   if (!existsSync(program)) return;
   const tree = await treeOf(rack);
-  await install(rack, `docker.io/library/${name}:1`, () => programImage(name, program, tree, folder));
+  await install(rack, `docker.io/library/${name}:1`, () => programImage(name, program, tree, folder), isForWorkers);
 }
 
 async function treeOf({ paths }: Rack): Promise<string> {
@@ -55,6 +56,6 @@ async function install(rack: Rack, name: string, make: () => Promise<Buffer>, is
     // By a shell, since an archive of a hundred megabytes is no text to pass on.
     const rackCommand = ['node', join(rack.paths.checkout, 'src/main.ts'), 'rack', 'exec', board, '--'];
     const command = [...rackCommand, 'ctr', '-n', 'k8s.io', 'images', 'import', '-'];
-    await exec(['sh', '-c', `exec "$@" <"$0" >/dev/null`, file, ...command], { timeoutMs: 120_000 });
+    await exec(['sh', '-c', `exec "$@" <"$0" >/dev/null`, file, ...command], { timeoutMs: 600_000 });
   }
 }

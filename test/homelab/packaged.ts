@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { chmod, cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { exec } from '../../src/host/exec.ts';
 import { unpackedPackages } from '../debian-programs.ts';
+import { ENVIRONMENTS, installEnvironment } from './environments.ts';
 import { archive, copyInto, layerOf } from './images.ts';
 
 /** Real programs that come built, from Debian 13 or conda-forge. */
@@ -38,7 +39,17 @@ const PACKAGED: Readonly<Record<string, Packaged>> = {
   },
   traefik: { programs: ['bin/traefik'] },
 };
-const USERS = 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/tmp:/bin/sh\n';
+const USERS = 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/tmp:/bin/sh\napp:x:1000:1000::/tmp:/bin/sh\n';
+/** What conda-forge's packages expect of a system. */
+const C_LIBRARY = 'libc.so.6 libm.so.6 libdl.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1'.split(' ');
+const IS_ARM = process.arch === 'arm64';
+const LOADER = IS_ARM ? '/lib/ld-linux-aarch64.so.1' : '/lib64/ld-linux-x86-64.so.2';
+const LIBRARIES = `usr/lib/${IS_ARM ? 'aarch64' : 'x86_64'}-linux-gnu`;
+
+export const lacksConda = (): string | undefined =>
+  (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, 'micromamba')))
+    ? undefined
+    : 'micromamba is not installed';
 
 /** The folder in which micromamba has installed this package of conda-forge, once. */
 export async function condaPackage(name: string, folder: string): Promise<string> {
@@ -66,13 +77,15 @@ export async function condaPackage(name: string, folder: string): Promise<string
 export async function packagedImage(name: string, tree: string, folder: string): Promise<Buffer> {
   const file = join(folder, `${name}.image.tar`);
   if (existsSync(file)) return readFile(file);
-  const { debian, programs = [], folders = [] } = PACKAGED[name] ?? {};
-  const from = debian === undefined ? await condaPackage(name, folder) : await unpackedPackages(debian);
   const root = join(folder, name);
   await rm(root, { recursive: true, force: true });
-  for (const one of programs) await copyInto(root, from, `/${one}`);
-  for (const one of folders) await cp(join(from, one), join(root, one), { recursive: true });
-  await copyLibraries(root, [from, tree], programs);
+  const environment = ENVIRONMENTS[name];
+  if (environment === undefined) await copyPackaged(name, root, tree, folder);
+  else {
+    await installEnvironment(environment, root);
+    for (const one of C_LIBRARY) await copyInto(root, tree, `/${LIBRARIES}/${one}`);
+  }
+  await copyInto(root, tree, LOADER);
   await copyInto(root, tree, '/usr/bin/busybox');
   await exec(['chroot', root, '/usr/bin/busybox', '--install', '-s', '/usr/bin']);
   for (const one of ['bin', 'lib', 'lib64', 'sbin']) await symlink(`usr/${one}`, join(root, one));
@@ -85,21 +98,25 @@ export async function packagedImage(name: string, tree: string, folder: string):
   return image;
 }
 
+async function copyPackaged(name: string, root: string, tree: string, folder: string): Promise<void> {
+  const { debian, programs = [], folders = [] } = PACKAGED[name] ?? {};
+  const from = debian === undefined ? await condaPackage(name, folder) : await unpackedPackages(debian);
+  for (const one of programs) await copyInto(root, from, `/${one}`);
+  for (const one of folders) await cp(join(from, one), join(root, one), { recursive: true });
+  await copyLibraries(root, [from, tree], programs);
+}
+
 /** Asks the boards' own loader what the programs need. @throws Error that names a library which neither tree has */
 async function copyLibraries(
   root: string,
   trees: readonly [string, string],
   programs: readonly string[],
 ): Promise<void> {
-  const isArm = process.arch === 'arm64';
-  const loader = isArm ? '/lib/ld-linux-aarch64.so.1' : '/lib64/ld-linux-x86-64.so.2';
-  const libraries = `usr/lib/${isArm ? 'aarch64' : 'x86_64'}-linux-gnu`;
-  const path = trees.map((tree) => join(tree, libraries)).join(':');
-  await copyInto(root, trees[1], loader);
+  const path = trees.map((tree) => join(tree, LIBRARIES)).join(':');
   for (const program of programs) {
     const bytes = await readFile(join(trees[0], program));
     if (!bytes.includes('libc.so.6')) continue; // linked statically
-    const argv = [join(trees[1], loader), '--inhibit-cache', '--library-path', path, '--list', join(trees[0], program)];
+    const argv = [join(trees[1], LOADER), '--inhibit-cache', '--library-path', path, '--list', join(trees[0], program)];
     for (const [, found = ''] of (await exec(argv)).stdout.matchAll(/=> (\S+) \(0x/g)) {
       const tree = trees.find((one) => found.startsWith(`${one}/`));
       if (tree === undefined) throw new Error(`${program} needs ${found}, which none of its packages has`);

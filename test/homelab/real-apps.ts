@@ -1,20 +1,14 @@
 import { mkdir, writeFile } from 'node:fs/promises';
-import { delimiter, join } from 'node:path';
-import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { execAny } from '../../src/host/exec.ts';
 import { type App, expect } from './apps.ts';
 import { DASHBOARD_METRICS } from './dashboard-metrics.ts';
 import type { Home } from './home.ts';
-import { condaPackage } from './packaged.ts';
+import { condaPackage, lacksConda } from './packaged.ts';
 
 /** Where programs and images are kept between runs. */
 export const PROGRAMS =
   process.env['BRAMBLE_HOMELAB_DIR'] ?? join(import.meta.dirname, '../../node_modules/.cache/homelab');
-
-const lacksConda = (): string | undefined =>
-  (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, 'micromamba')))
-    ? undefined
-    : 'micromamba is not installed';
 
 /** The labels of each series that a query of the app `prometheus` gives. */
 async function query(home: Home, expression: string): Promise<Record<string, string>[]> {

@@ -4,6 +4,7 @@
  *   npm run homelab                     all of them, a line an app and the sum
  *   npm run homelab -- pi-hole redis    these
  *   npm run homelab -- --plugs          each also after the workers' plugs were pulled, and the leader's
+ *   npm run homelab -- --together       all that run their own program at once, as a home has them; with --plugs every board's is pulled
  *   npm run homelab -- --keep           nothing is deleted again
  */
 import { join } from 'node:path';
@@ -13,16 +14,25 @@ import { APPS as PLAYED } from './apps.ts';
 import { Home } from './home.ts';
 import { installImages } from './install-images.ts';
 import { PROGRAMS, REAL_APPS } from './real-apps.ts';
+import { REAL_OPERATORS } from './real-operators.ts';
+import { REAL_SERVICES } from './real-services.ts';
 import { type Outcome, tryApps } from './try-app.ts';
 
-const APPS = [...REAL_APPS, ...PLAYED.filter(({ name }) => !REAL_APPS.some((real) => real.name === name))];
+const REAL = [...REAL_APPS, ...REAL_OPERATORS, ...REAL_SERVICES];
+const APPS = [...REAL, ...PLAYED.filter(({ name }) => !REAL.some((real) => real.name === name))];
 const words = process.argv.slice(2);
-const options = { pullsPlugs: words.includes('--plugs'), keeps: words.includes('--keep') };
+const options = {
+  pullsPlugs: words.includes('--plugs'),
+  keeps: words.includes('--keep'),
+  isTogether: words.includes('--together'),
+};
 const names = words.filter((word) => !word.startsWith('--'));
 const unknown = names.filter((name) => !APPS.some((app) => app.name === name));
 if (unknown.length > 0)
   throw new Error(`no such app: ${unknown.join(', ')}. There are ${APPS.map(({ name }) => name).join(' ')}`);
-const wanted = APPS.filter(({ name }) => names.length === 0 || names.includes(name));
+const wanted = APPS.filter(({ name }) =>
+  names.length === 0 ? !options.isTogether || runsOwnProgram(name) : names.includes(name),
+);
 
 const controller = new AbortController();
 process.once('SIGINT', () => controller.abort());

@@ -15,6 +15,8 @@ export interface Outcome {
 interface TryOptions {
   readonly pullsPlugs: boolean;
   readonly keeps: boolean;
+  /** All apps run at once, and every board's plug is pulled under them. */
+  readonly isTogether?: boolean;
 }
 
 /** Apps at a time: half of each one's time is waiting. */
@@ -51,7 +53,8 @@ export async function tryApps(
     }
   };
   const friendly = able.filter((app) => app.isAlone !== true);
-  if (options.pullsPlugs) await inLanes(1, inGroups(friendly, PLUG_SHARERS), tryGroup);
+  if (options.isTogether === true) await tryGroup(friendly);
+  else if (options.pullsPlugs) await inLanes(1, inGroups(friendly, PLUG_SHARERS), tryGroup);
   else await inLanes(LANES, inGroups(friendly, 1), tryGroup);
   const alone = able.filter((app) => app.isAlone === true);
   await inLanes(1, inGroups(alone, 1), tryGroup);
@@ -90,8 +93,11 @@ async function tryTogether(
     const workers = home.rack.layout.boards.filter(({ role }) => role === 'worker');
     for (const { name } of workers) await home.cutPower(name);
     await each("after the workers' plugs: ", async (app) => checkAgain(home, app));
-    await home.cutPower(await home.rack.leader());
-    await each("after the leader's plug: ", async (app) => checkAgain(home, app));
+    const leader = await home.rack.leader();
+    const others = home.rack.layout.boards.filter(({ name, role }) => role === 'control' && name !== leader);
+    for (const { name } of [{ name: leader }, ...(options.isTogether === true ? others : [])])
+      await home.cutPower(name);
+    await each("after the control boards' plugs: ", async (app) => checkAgain(home, app));
   }
   if (!options.keeps)
     await inLanes(LANES, apps, async (app) => remove(home, `${manifestOf(app)}\n---\n${kindsOf(app, programs)}`));

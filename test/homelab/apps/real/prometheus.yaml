@@ -56,6 +56,9 @@ data:
         tls_config: *tls
         authorization: *token
         kubernetes_sd_configs: [{ role: node }]
+      - job_name: kube-state-metrics
+        honor_labels: true
+        kubernetes_sd_configs: [{ role: pod, selectors: [{ role: pod, label: app=kube-state-metrics }] }]
       - job_name: node-exporter
         kubernetes_sd_configs: [{ role: pod, selectors: [{ role: pod, label: app=node-exporter }] }]
 ---
