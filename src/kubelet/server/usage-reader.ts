@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/objects.ts';
 import type { ContainerStats, SandboxStats, UsageStats } from '../../host/cri/cri.ts';
+import { inLanes } from '../../process/in-lanes.ts';
 import { logBytes } from '../container/log-bytes.ts';
 import type { KubeletView } from './kubelet-server.ts';
 import { readNodeUsage, readRoom } from './node-usage.ts';
@@ -31,6 +32,8 @@ export interface Usage {
 /** Scrapes of several paths come together: they share one look. */
 const SHARE_MS = 1000;
 const LOOK_TIMEOUT_MS = 10_000;
+/** Pods that the runtime is asked about at once: one after the other, a full board misses metrics-server's 10 s. */
+const LANES = 4;
 
 interface Sample {
   readonly atMs: number;
@@ -68,13 +71,13 @@ export class UsageReader {
     const imageFilesystem = await readRoom(imageStore?.mountpoint ?? podLogsDir).catch(() => node.filesystem);
     const found: { readonly pod: Pod; readonly stats: SandboxStats }[] = [];
     const byUid = new Map(this.#view.pods().map((pod) => [pod.metadata?.uid, pod]));
-    for (const { id, state, metadata } of await runtime.listSandboxes(signal)) {
+    await inLanes(LANES, await runtime.listSandboxes(signal), async ({ id, state, metadata }) => {
       const pod = byUid.get(metadata.uid);
-      if (state !== 'ready' || pod === undefined) continue;
+      if (state !== 'ready' || pod === undefined) return;
       // One that ends at this moment has no numbers any more.
       const stats = await runtime.sandboxStats(id, signal).catch(() => undefined);
       if (stats !== undefined) found.push({ pod, stats });
-    }
+    });
     const samples = new Map<string, Sample>();
     const rated = <T extends UsageStats>(id: string, stats: T): WithRate<T> => ({
       ...stats,
