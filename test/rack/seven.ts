@@ -20,22 +20,31 @@ const note = async (name: string): Promise<boolean> => {
 const noted = async (name: string): Promise<boolean> =>
   until(`${name} is written`, async () => note(name), { timeoutMs: 90_000, signal });
 
-await noted('all');
-const out: string[] = [];
-for (const count of [1, 2, 3]) {
-  const leader = await rack.leader();
-  await rack.pull(leader);
-  out.push(leader);
-  t.ok(await noted(`without-${count}`), `it writes without ${count} of its leaders`);
-}
-const rest = members.filter((name) => !out.includes(name));
-await rack.pull(...rest.slice(0, 1));
-t.notOk(await note('minority'), 'three of seven acknowledge nothing');
+void t.test('seven members go on without any three', { timeout: 600_000 }, async (t) => {
+  await noted('all');
+  const out: string[] = [];
+  for (const count of [1, 2, 3]) {
+    const leader = await rack.leader();
+    await rack.pull(leader);
+    out.push(leader);
+    t.ok(await noted(`without-${count}`), `it writes without ${count} of its leaders`);
+  }
+  const rest = members.filter((name) => !out.includes(name));
+  await rack.pull(...rest.slice(0, 1));
+  t.notOk(await note('minority'), 'three of seven acknowledge nothing');
 
-// Of these four, only one has seen the last write.
-await rack.pull(...rest.slice(1, 3));
-await rack.plug(...out);
-t.ok(await noted('again'), 'the three that were away and one other go on');
-const names = await rack.kubectl(['get', 'configmaps', '-l', 'test=seven', '-o', 'jsonpath={.items[*].metadata.name}']);
-t.match(names, /^again all (minority )?without-1 without-2 without-3$/);
-await rack.kubectl(['delete', 'configmaps', '-l', 'test=seven']);
+  // Of these four, only one has seen the last write.
+  await rack.pull(...rest.slice(1, 3));
+  await rack.plug(...out);
+  t.ok(await noted('again'), 'the three that were away and one other go on');
+  const names = await rack.kubectl([
+    'get',
+    'configmaps',
+    '-l',
+    'test=seven',
+    '-o',
+    'jsonpath={.items[*].metadata.name}',
+  ]);
+  t.match(names, /^again all (minority )?without-1 without-2 without-3$/);
+  await rack.kubectl(['delete', 'configmaps', '-l', 'test=seven']);
+});

@@ -21,6 +21,7 @@ rules:
   - { apiGroups: ['', events.k8s.io], resources: [events], verbs: [patch, create] }
   - { apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch] }
   - { apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get] }
+  - { apiGroups: [''], resources: [endpoints], verbs: [get, create, update, delete] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, create, list, watch, update, delete] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
