@@ -30,7 +30,7 @@ export function expect(isSo: boolean, what: string): void {
   if (!isSo) throw new Error(what);
 }
 
-/** The 37 things that home clusters run most. */
+/** What home clusters run most. */
 export const APPS: readonly App[] = [
   {
     name: 'local-path-provisioner',

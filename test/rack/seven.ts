@@ -33,7 +33,7 @@ void t.test('seven members go on without any three', { timeout: 600_000 }, async
   await rack.pull(...rest.slice(0, 1));
   t.notOk(await note('minority'), 'three of seven acknowledge nothing');
 
-  // Of these four, only one has seen the last write.
+  // One member of the next majority has seen the last write; the three that return have not.
   await rack.pull(...rest.slice(1, 3));
   await rack.plug(...out);
   t.ok(await noted('again'), 'the three that were away and one other go on');
