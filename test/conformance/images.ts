@@ -70,7 +70,7 @@ async function contents(folder: string): Promise<Readonly<Record<string, Content
     [`${STORAGE}/csi-node-driver-registrar:v2.17.0`]: await alone('csi-node-driver-registrar'),
     [`${STORAGE}/csi-provisioner:v6.3.0`]: await alone('csi-provisioner'),
     [`${STORAGE}/csi-resizer:v2.2.0`]: await alone('csi-resizer'),
-    // These two hold a stand-in: see stand-ins/csi/.
+    // The images csi-attacher and hostpathplugin hold a stand-in: see stand-ins/csi/.
     [`${STORAGE}/csi-attacher:v4.12.0`]: await alone('csi-stand-in', 'csi-attacher'),
     [`${STORAGE}/hostpathplugin:v1.17.1`]: {
       entrypoint: ['/hostpathplugin'],
