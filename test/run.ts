@@ -54,7 +54,10 @@ const rack: Stage[] =
       ]
     : [];
 const all = inTurn(
-  command('clients and servers of other makers', 'node', 'test/debian-programs.ts'),
+  sideBySide(
+    command('clients and servers of other makers', 'node', 'test/debian-programs.ts'),
+    command('the test files are compiled', 'node', 'test/runner/compile-ahead.ts', ...chosen),
+  ),
   sideBySide(inTurn(...besideRack), inTurn(...rack)),
   starvedFiles,
 );

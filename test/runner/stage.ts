@@ -27,7 +27,9 @@ const ENV = {
   PATH: `${debianBin('trixie')}:${process.env['PATH']}`,
   NODE_COMPILE_CACHE: join(import.meta.dirname, '../../node_modules/.cache/compiled'),
 };
-const PRELOAD = `--import=${join(import.meta.dirname, 'untracked-promises.ts')}`;
+const PRELOADS = ['untracked-promises.ts', 'bundled-tap.ts'].map(
+  (name) => `--import=${join(import.meta.dirname, name)}`,
+);
 /** A file that hangs must not hold up the run for ever. */
 const FILE_MAX_MS = 900_000;
 
@@ -38,7 +40,7 @@ export function command(name: string, ...argv: readonly string[]): Stage {
     say([stdout, stderr].map((text) => text.trimEnd()).filter((text) => text !== ''));
     if (code === 0) return;
     tally.failed += 1;
-    tally.broken.push(argv.join(' '));
+    tally.broken.push(name);
   });
 }
 
@@ -83,7 +85,7 @@ function titled(name: string, stage: Stage): Stage {
 
 async function runFile(path: string, niceness: number, tally: Tally): Promise<void> {
   const startMs = performance.now();
-  const { code, stdout, stderr } = await run(['nice', '-n', String(niceness), process.execPath, PRELOAD, path]);
+  const { code, stdout, stderr } = await run(['nice', '-n', String(niceness), process.execPath, ...PRELOADS, path]);
   const { passed, failed, skipped, shown } = readTap(stdout, code);
   tally.seconds.set(path, (performance.now() - startMs) / 1000);
   const failure = [`FAILED ${path}`, ...shown, ...stderr.split('\n').slice(-40)];
