@@ -1,4 +1,5 @@
 import { isReason } from '../../api/status.ts';
+import { inLanes } from '../../process/in-lanes.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import { storedText } from '../storage/object-text.ts';
 import { deleteObject } from '../registry/delete-object.ts';
@@ -42,20 +43,16 @@ export async function handleDeleteCollection(endpoint: Endpoint): Promise<void> 
   const parameters = listParameters(exchange.query, view, false);
   const list = await listObjects(api.registry, view, info.namespace, parameters, exchange.signal);
   const deleted: CachedObject[] = [];
-  const waiting = [...list.items];
-  const work = async (): Promise<void> => {
-    for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) {
-      const { namespace, name } = item.attributes(view);
-      const request = { ...objectRequest(endpoint, 'DeleteOptions', options), namespace, name };
-      try {
-        const { object } = await deleteObject(api.registry, request, options);
-        const revision = Number(object.metadata?.resourceVersion ?? 0);
-        deleted.push(new CachedObject(item.key, storedText(view.toStored(object)), revision));
-      } catch (error) {
-        if (!isReason(error, 'NotFound')) throw error; // someone else was faster
-      }
+  await inLanes(WORKERS, list.items, async (item) => {
+    const { namespace, name } = item.attributes(view);
+    const request = { ...objectRequest(endpoint, 'DeleteOptions', options), namespace, name };
+    try {
+      const { object } = await deleteObject(api.registry, request, options);
+      const revision = Number(object.metadata?.resourceVersion ?? 0);
+      deleted.push(new CachedObject(item.key, storedText(view.toStored(object)), revision));
+    } catch (error) {
+      if (!isReason(error, 'NotFound')) throw error; // someone else was faster
     }
-  };
-  await Promise.all(Array.from({ length: WORKERS }, work));
+  });
   await send(exchange, 200, encoderOf(endpoint, format).list({ ...list, items: deleted }), format);
 }
