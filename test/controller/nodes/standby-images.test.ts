@@ -2,6 +2,8 @@ import t from 'tap';
 import { standbyBoardsOf, standbyImagesOf } from '../../../src/api/standby-images.ts';
 import { nodes, pods } from '../../../src/client/resources.ts';
 import { createStandbyImagesController } from '../../../src/controller/nodes/standby-images.ts';
+import { planStandbyImages } from '../../../src/controller/nodes/standby-plan.ts';
+import { boardWithDisk, mirroredVolumeOf, mirrorRecord } from '../../fake/mirror-objects.ts';
 import { startCluster } from '../cluster.ts';
 
 const digestOf = (name: string): string => `docker.io/library/${name}@sha256:${'b'.repeat(64)}`;
@@ -54,4 +56,25 @@ void t.test('boards that a pod could move to are told its image, until the pod i
   await clock.advance(60_000);
   t.same(await told(), [[], [], []]);
   t.same(await readers(), [[], [], []]);
+});
+
+void t.test("the image of a pod with a mirrored claim goes to the board of the claim's other copy", (t) => {
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true }];
+  const status = { name: 'c', image: 'db', imageID: digestOf('db'), ready: true, restartCount: 0 };
+  const { images } = planStandbyImages({
+    pods: [
+      {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { creationTimestamp: new Date(0).toISOString(), ownerReferences },
+        spec: { nodeName: 'w1', containers: [{ name: 'c', image: 'db:1' }] },
+        status: { containerStatuses: [status] },
+      },
+    ],
+    nodes: ['w1', 'w2', 'w3', 'w4'].map((name) => boardWithDisk(name)),
+    volumesOf: () => [mirroredVolumeOf(mirrorRecord({ w1: 'fresh', w4: 'fresh' }, 'w1'))],
+    nowMs: 600_000,
+  });
+  t.same([...images], [['w4', { 'docker.io/library/db:1': digestOf('db') }]]);
+  t.end();
 });
