@@ -1,6 +1,7 @@
 import t from 'tap';
 import { PLANTED } from './mirror/planted.ts';
 import { simulateMirror } from './mirror/simulation.ts';
+import { PATH_SLIPS, simulateWritePath } from './mirror/write-path.ts';
 
 /** The rarest planted bug shows within some 2,000 seeds. */
 const SEEDS_MAX = 20_000;
@@ -24,4 +25,16 @@ void t.test('each planted bug is found', (t) => {
     t.throws(search, /lacks an acknowledged write|two writers|differs/, name);
   }
   t.end();
+});
+
+void t.test('writes that are on their way reach a fresh copy before their flush is acknowledged', async (t) => {
+  let repairs = 0;
+  for (let seed = 1; seed <= 40; seed += 1) repairs += (await simulateWritePath(seed)).repairs;
+  t.ok(repairs > 100, `${repairs} repairs`);
+  for (const slip of PATH_SLIPS) {
+    const search = async (): Promise<void> => {
+      for (let seed = 1; seed <= 100; seed += 1) await simulateWritePath(seed, slip);
+    };
+    await t.rejects(search, /lacks an acknowledged write/, slip);
+  }
 });
