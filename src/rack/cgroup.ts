@@ -12,7 +12,7 @@ export interface CgroupMounts {
 }
 
 /** Name of the rack's group in each hierarchy; the boards' are below. */
-const RACK_GROUP = 'bramble-rack';
+export const RACK_GROUP = 'bramble-rack';
 /** Processes need a moment to be gone after SIGKILL, and their group stays busy until then. */
 const REMOVE_TRIES = 600;
 const REMOVE_WAIT_MS = 100;

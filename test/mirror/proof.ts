@@ -1,40 +1,53 @@
 /**
- * Mirrored volumes under faults, on the rack: a numbered writer and Debian's PostgreSQL, with acknowledgements noted outside.
+ * Mirrored volumes under faults, on the rack: Debian's PostgreSQL and SQLite and a numbered writer, with acknowledgements noted
+ * outside. The workers' disks forget what was not flushed. As root, after `npm run up`.
  *
- *   node test/mirror/proof.ts --rounds 200
- *   node test/mirror/proof.ts --faults writer,peer      one round of each
+ *   node test/mirror/proof.ts                           one round of each fault
+ *   node test/mirror/proof.ts --rounds 250              four plugs, then another fault, and so on: 200 plugs
+ *   node test/mirror/proof.ts --faults writer,peer      these alone
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { recordOf } from '../../src/api/mirror-record.ts';
 import type { PersistentVolume } from '../../src/api/objects.ts';
-import { boardPaths } from '../../src/rack/rack-paths.ts';
+import { boardPaths, rackPaths } from '../../src/rack/rack-paths.ts';
 import { BUSYBOX_IMAGE } from '../../src/rack/rack-images.ts';
+import { readState } from '../../src/rack/rack-state.ts';
 import { openRack, stopwatch, until } from '../rack/harness.ts';
 import { Ledger, mirroredApp, NUMBERED_WRITER, PATIENT, untilMirrored } from '../rack/mirrored-apps.ts';
 import { boardsTree } from './boards-tree.ts';
-import { POSTGRES_IMAGE, POSTGRES_WRITER, postgresArchive } from './postgres-app.ts';
+import { DATABASES_IMAGE, databasesArchive, POSTGRES_WRITER, SQLITE_WRITER } from './database-apps.ts';
+import { withForgetfulDisks } from './forgetful-rack.ts';
+import { enterOwnMounts } from './loopback-shelf.ts';
+import { whilePaused } from './paused-board.ts';
 
 const { values } = parseArgs({ options: { rounds: { type: 'string' }, faults: { type: 'string' } } });
-const rack = await openRack('cluster', PATIENT.signal);
-const boards = rack.layout.boards.filter(({ role }) => role === 'worker').map(({ name }) => name);
+// A rack that is made among this process's own mounts would lose its network with them.
+if ((await readState(rackPaths(join(import.meta.dirname, '../..')))) === undefined)
+  throw new Error('there is no rack: run `npm run up` first');
+enterOwnMounts();
+const plain = await openRack('cluster', PATIENT.signal);
+const boards = plain.layout.boards.filter(({ role }) => role === 'worker').map(({ name }) => name);
+await importDatabases();
+const rack = await withForgetfulDisks(plain, boards);
 const run = Date.now().toString(36);
 const apps = [
-  { name: `postgres-${run}`, image: POSTGRES_IMAGE, size: '256Mi', script: POSTGRES_WRITER, ledger: new Ledger() },
+  { name: `postgres-${run}`, image: DATABASES_IMAGE, size: '256Mi', script: POSTGRES_WRITER, ledger: new Ledger() },
+  { name: `sqlite-${run}`, image: DATABASES_IMAGE, size: '64Mi', script: SQLITE_WRITER, ledger: new Ledger() },
   { name: `numbers-${run}`, image: BUSYBOX_IMAGE, size: '32Mi', script: NUMBERED_WRITER, ledger: new Ledger() },
 ] as const;
 const [database] = apps;
 const problems: string[] = [];
 const takeoversMs: number[] = [];
 
-/** Each strikes the boards of PostgreSQL's volume, and returns when all apps should be able to write again. */
-const FAULTS: Readonly<Record<string, (writer: string, peer: string) => Promise<unknown>>> = {
+/** Strikes the boards of PostgreSQL's volume, and returns when all apps should be able to write again. */
+type Fault = (writer: string, peer: string) => Promise<unknown>;
+
+const PLUGS: Readonly<Record<string, Fault>> = {
   writer: async (writer) => rack.pull(writer),
   peer: async (_writer, peer) => rack.pull(peer),
   both: async (writer, peer) => rack.pull(writer, peer).then(async () => rack.plug(writer, peer)),
-  'writer-cable': async (writer) => rack.setCable(writer, 'down'),
-  'peer-cable': async (_writer, peer) => rack.setCable(peer, 'down'),
   // The writer has the only fresh copy, or has just repaired the other.
   'in-repair': async (writer, peer) => {
     await rack.pull(peer);
@@ -46,10 +59,31 @@ const FAULTS: Readonly<Record<string, (writer: string, peer: string) => Promise<
     await rack.pull(writer);
     await rack.plug(writer);
   },
+};
+
+const OTHER_FAULTS: Readonly<Record<string, Fault>> = {
+  'writer-cable': async (writer) => rack.setCable(writer, 'down'),
+  'peer-cable': async (_writer, peer) => rack.setCable(peer, 'down'),
+  // The writer sleeps through the takeover, and wakes with its cable in. A board that answers on the network keeps its pods for minutes.
+  paused: async (writer) =>
+    whilePaused(writer, async () => {
+      await rack.setCable(writer, 'down');
+      await allGoOn();
+      await rack.setCable(writer, 'up');
+    }),
   agents: async (...both) => keepingPods('a restart of the agents', both, 'restart bramble-agent'),
   part: async (writer) => keepingPods('a restart of the part', [writer], 'restart bramble-mirror'),
   'part-crash': async (writer) => keepingPods('a crash of the part', [writer], 'kill --signal=KILL bramble-mirror'),
 };
+
+const FAULTS = { ...PLUGS, ...OTHER_FAULTS };
+
+function plannedRounds(): string[] {
+  const given = values.faults?.split(',');
+  if (values.rounds === undefined) return given ?? Object.keys(FAULTS);
+  const cycle = given ?? Object.keys(OTHER_FAULTS).flatMap((other) => [...Object.keys(PLUGS), other]);
+  return Array.from({ length: Number(values.rounds) }, (_, index) => cycle[index % cycle.length] ?? '');
+}
 
 async function keepingPods(what: string, on: readonly string[], command: string): Promise<void> {
   const starts = (): string => apps.map(({ ledger }) => ledger.starts).join();
@@ -63,14 +97,14 @@ async function allGoOn(): Promise<void> {
   await Promise.all(apps.map(async ({ ledger }) => ledger.goesOn()));
 }
 
-async function importPostgres(): Promise<void> {
-  const archive = await postgresArchive(boardsTree() ?? '', PATIENT.signal);
+async function importDatabases(): Promise<void> {
+  const archive = await databasesArchive(boardsTree() ?? '', PATIENT.signal);
   const script =
-    'ctr -n k8s.io images import /var/lib/bramble/postgres.tar && rm /var/lib/bramble/postgres.tar && sync';
+    'ctr -n k8s.io images import /var/lib/bramble/databases.tar && rm /var/lib/bramble/databases.tar && sync';
   await Promise.all(
     boards.map(async (board) => {
-      await writeFile(join(boardPaths(rack.paths, board).persistent, 'bramble/postgres.tar'), archive);
-      await rack.exec(board, ['sh', '-c', script]);
+      await writeFile(join(boardPaths(plain.paths, board).persistent, 'bramble/databases.tar'), archive);
+      await plain.exec(board, ['sh', '-c', script]);
     }),
   );
 }
@@ -88,6 +122,8 @@ async function round(fault: string): Promise<void> {
   for (const { name } of apps) await untilMirrored(rack, name);
   await allGoOn();
   const counts = apps.map(({ ledger }) => `${ledger.acknowledged} acknowledged in ${ledger.starts} starts`);
+  for (const { name, ledger } of apps) problems.push(...ledger.losses.splice(0).map((loss) => `${name}: ${loss}`));
+  if (problems.length > 0) throw new Error(`after ${fault}: ${problems.join('; ')}`);
   console.log(`${fault}: PostgreSQL commits after ${awayMs} ms, whole after ${elapsed()} ms; ${counts.join(', ')}`);
 }
 
@@ -110,15 +146,12 @@ async function checkImages(app: string): Promise<void> {
 }
 
 try {
-  await importPostgres();
   for (const app of apps) {
     const ledger = `${rack.layout.hostAddress} ${await app.ledger.listen(rack.layout.hostAddress)}`;
     await rack.kubectl(['apply', '-f', '-'], mirroredApp({ ...app, ledger, boards }));
   }
   await allGoOn();
-  const faults = values.faults?.split(',') ?? Object.keys(FAULTS);
-  for (let index = 0; index < Number(values.rounds ?? faults.length); index += 1)
-    await round(faults[index % faults.length] ?? '');
+  for (const fault of plannedRounds()) await round(fault);
   takeoversMs.sort((a, b) => a - b);
   if (takeoversMs.length > 0)
     console.log(
@@ -131,17 +164,13 @@ try {
   await Promise.all(apps.map(async ({ name }) => checkImages(name)));
   problems.push(...apps.flatMap(({ name, ledger }) => ledger.losses.map((loss) => `${name}: ${loss}`)));
   console.log(
-    problems.join('\n') || 'no acknowledged write is lost; the copies are identical, e2fsck and pg_amcheck clean',
+    problems.join('\n') ||
+      'no acknowledged write is lost; the copies are identical; e2fsck, pg_amcheck and integrity_check are clean',
   );
   process.exitCode = problems.length === 0 ? 0 : 1;
 } finally {
   for (const { ledger } of apps) ledger.close();
   await rack.restore();
-  await rack.tryKubectl([
-    'delete',
-    'statefulset',
-    '--ignore-not-found',
-    '--wait=false',
-    ...apps.map(({ name }) => name),
-  ]);
+  await rack.tryKubectl(['delete', 'statefulset', '--ignore-not-found', ...apps.map(({ name }) => name)]);
+  await rack.close();
 }

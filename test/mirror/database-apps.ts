@@ -9,7 +9,7 @@ import { busyboxFiles } from '../../src/rack/rack-images.ts';
 import { unpackedPackages } from '../debian-programs.ts';
 import { SYSTEM } from './boards-tree.ts';
 
-export const POSTGRES_IMAGE = 'bramble.test/postgres:17';
+export const DATABASES_IMAGE = 'bramble.test/databases:13';
 
 /** Commits numbered rows, and tells a Ledger. At each start pg_amcheck must be content, or the ledger hears of no rows. */
 export const POSTGRES_WRITER = `export PATH=$PATH:/usr/lib/postgresql/17/bin PGHOST=/tmp PGUSER=nobody PGDATABASE=postgres PGTZ=GMT
@@ -23,12 +23,20 @@ export const POSTGRES_WRITER = `export PATH=$PATH:/usr/lib/postgresql/17/bin PGH
   echo has $found; i=\${found% *}
   while i=$((i + 1)) && psql -qc "insert into numbers values ($i, repeat(md5('$i'), 40))"; do echo ack $i; sleep 0.2; done`;
 
-const PACKAGES = ['postgresql-17', 'postgresql-client-17', 'libpq5', 'libicu76', 'libxml2'];
-const PROGRAMS = 'usr/lib/postgresql/17/bin/{postgres,initdb,pg_ctl,psql,pg_amcheck}';
+/** As POSTGRES_WRITER, with `integrity_check`. */
+export const SQLITE_WRITER = `sql() { sqlite3 -bail -separator ' ' /data/db.sqlite "pragma synchronous = full; $1"; }
+  sql 'pragma journal_mode = wal; create table if not exists numbers (n integer primary key, filling)' >&2
+  [ "$(sql 'pragma integrity_check')" = ok ] || echo has -1 0
+  found=$(sql 'select count(*), coalesce(sum(n), 0) from numbers') || exit
+  echo has $found; i=\${found% *}
+  while i=$((i + 1)) && sql "insert into numbers values ($i, randomblob(900))"; do echo ack $i; sleep 0.2; done`;
+
+const PACKAGES = ['postgresql-17', 'postgresql-client-17', 'libpq5', 'libicu76', 'libxml2', 'sqlite3'];
+const PROGRAMS = 'usr/{bin/sqlite3,lib/postgresql/17/bin/{postgres,initdb,pg_ctl,psql,pg_amcheck}}';
 const OTHERS = ['usr/lib/postgresql/17/lib/{amcheck,plpgsql,dict_snowball}.so', 'usr/share/postgresql/17/**'];
 
-/** An image of Debian 13's PostgreSQL and busybox, for `ctr images import`. @param base the rack's tree, for its libraries */
-export async function postgresArchive(base: string, signal: AbortSignal): Promise<Buffer> {
+/** An image of Debian 13's PostgreSQL, SQLite and busybox, for `ctr images import`. @param base the rack's tree, for its libraries */
+export async function databasesArchive(base: string, signal: AbortSignal): Promise<Buffer> {
   const tree = await unpackedPackages(PACKAGES);
   const sources = new Map(globSync([PROGRAMS, ...OTHERS], { cwd: tree }).map((name) => [name, join(tree, name)]));
   const loader = join(base, SYSTEM.loader);
@@ -43,5 +51,5 @@ export async function postgresArchive(base: string, signal: AbortSignal): Promis
     if ((await stat(path).catch(() => undefined))?.isFile() === true)
       above.push({ name, kind: 'file', mode: 0o755, content: await readFile(path) });
   const layer = await busyboxFiles(join(base, 'usr/bin/busybox'), signal);
-  return ociArchive([{ name: POSTGRES_IMAGE, architecture: debianArchitecture(process.arch), layer, above }]);
+  return ociArchive([{ name: DATABASES_IMAGE, architecture: debianArchitecture(process.arch), layer, above }]);
 }
