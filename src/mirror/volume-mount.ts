@@ -6,6 +6,8 @@ import { exec, execAny } from '../host/exec.ts';
 import { readMounts, unmountBelow } from '../host/mount.ts';
 import type { Log } from '../process/log.ts';
 import { Turns } from '../process/turns.ts';
+import { mendFileSystem } from './mend-file-system.ts';
+import type { Tell } from './mirror-context.ts';
 import { daemonFiles } from './storage-daemon.ts';
 
 /** Replaying a journal or writing dirty pages to a slow card, with a lost peer in between. */
@@ -35,21 +37,24 @@ export class VolumeMount {
   readonly #dir: string;
   readonly #point: string;
   readonly #log: Log;
+  readonly #tell: Tell;
   readonly #turns = new Turns();
   #isMounted = false;
 
-  constructor(dir: string, log: Log) {
+  constructor(dir: string, log: Log, tell: Tell) {
     this.#log = log;
+    this.#tell = tell;
     this.#dir = dir;
     this.#point = join(dir, 'mount');
   }
 
   /**
    * Mounts unless that is done.
-   * @param growth given when the file system is smaller than its image; it is mounted even if it cannot grow
+   * @param isSmall whether the file system is smaller than its image; it is mounted even if it cannot grow
    * @returns the folder for pods: one level down, since databases dislike `lost+found`
    */
-  async mount(growth?: { readonly onFailure: (error: Error) => void }): Promise<string> {
+  async mount(isSmall: boolean): Promise<string> {
+    const cannotGrow = ({ message }: Error): void => this.#tell('Warning', 'FileSystemResizeFailed', message);
     const data = join(this.#point, 'data');
     await this.#turns.run('', async () => {
       if (this.#isMounted) return;
@@ -57,16 +62,18 @@ export class VolumeMount {
       // Set first: after a failure it may be mounted, and quiet() must then fail rather than skip the freeze.
       this.#isMounted = true;
       const { disk } = daemonFiles(this.#dir);
+      const mending = await mendFileSystem(disk);
+      if (mending !== undefined)
+        this.#tell('Warning', mending.isMended ? 'FileSystemMended' : 'FileSystemDamaged', mending.message);
       // Growing while mounted goes through the journal, and so outlives a plug. Some containers lack the right to.
       const isOnline = await mayResizeOnline();
-      if (growth !== undefined && !isOnline)
-        await exec(['sh', '-c', GROW_UNMOUNTED, disk], SLOW).catch(growth.onFailure);
+      if (isSmall && !isOnline) await exec(['sh', '-c', GROW_UNMOUNTED, disk], SLOW).catch(cannotGrow);
       const device = await mountImage(disk, this.#point, 'write');
       await limitDirtyPages(device).catch((error: unknown) =>
         this.#log.warn('a volume has no limit on dirty pages, and can deadlock when memory is short', { error }),
       );
       await limitRequests(device, REQUEST_KIB);
-      if (growth !== undefined && isOnline) await exec(['resize2fs', device], SLOW).catch(growth.onFailure);
+      if (isSmall && isOnline) await exec(['resize2fs', device], SLOW).catch(cannotGrow);
       await exec(['mkdir', '--parents', '--mode=0777', data], SLOW);
       await this.#setSteady(true);
     });

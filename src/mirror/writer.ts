@@ -64,7 +64,7 @@ export class Writer {
     this.#options = options;
     this.identity = identity;
     this.#dir = join(context.runDir, 'daemons', identity.session);
-    this.#mount = new VolumeMount(this.#dir, context.log);
+    this.#mount = new VolumeMount(this.#dir, context.log, options.tell);
     const fail = (why: string): void => this.fail({ why, isDisk: false });
     this.#record = new SessionRecord({ ...options, clock: context.clock, ended, fail });
     const own = {
@@ -131,11 +131,10 @@ export class Writer {
 
   /** @returns the folder for pods */
   async mount(): Promise<string> {
-    const { files, record, tell } = this.#options;
-    const onFailure = ({ message }: Error): void => tell('Warning', 'FileSystemResizeFailed', message);
+    const { files, record } = this.#options;
     // ext4 leaves a last block group out that would be too small for its own tables.
     const isSmall = (await files.fileSystemBytes()) + GROUP_BYTES_MIN < record.bytes;
-    return this.#mount.mount(isSmall ? { onFailure } : undefined);
+    return this.#mount.mount(isSmall);
   }
 
   /** Fails all writes, now and later. */

@@ -17,6 +17,9 @@ import { JournalDisk } from './journal-disk.ts';
 import { enterOwnMounts, startShelf, WAIT, whyNoShelf } from './loopback-shelf.ts';
 import { NumberedWriter } from './numbered-writer.ts';
 
+/** `s_wtime`: in the superblock's first sector, while the checksum is in its second. */
+const SUPERBLOCK_WRITTEN_AT = 1024 + 0x30;
+
 const skip = whyNoShelf();
 if (skip === false) enterOwnMounts();
 const { default: t } = await import('tap');
@@ -37,10 +40,10 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
     t.equal((await execAny(['e2fsck', '-fn', shelf.image('b', volume)])).code, 0, 'e2fsck finds nothing');
   };
 
-  /** Changes the last block, which the file system has not used. */
-  const spoil = async (board: string): Promise<void> => {
+  /** Changes the last block, which the file system has not used, or the place given. */
+  const spoil = async (board: string, at?: number, text = 'spoilt'): Promise<void> => {
     await using image = await open(shelf.image(board, volume), 'r+');
-    await image.write('spoilt', (await image.stat()).size - 4096);
+    await image.write(text, at ?? (await image.stat()).size - 4096);
     await image.sync();
   };
 
@@ -85,11 +88,12 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await writer.ended;
   shelf.setApi(false);
   await spoil('a');
+  await spoil('b', SUPERBLOCK_WRITTEN_AT, 'torn');
   for (const board of ['a', 'b']) shelf.plug(board);
   await t.rejects(shelf.mount('a', volume), /not the last to write/, 'without the API only the last writer may start');
   const { epoch } = await shelf.record(volume);
   folder = await shelf.mount('b', volume);
-  await hasAll(folder, writer, 'after a blackout the volume starts without the API');
+  await hasAll(folder, writer, 'after a blackout the volume starts without the API, even with a torn superblock');
   t.ok(
     (await readFile(shelf.image('a', volume))).subarray(-4096).every((byte) => byte === 0),
     'on identical copies',
