@@ -36,8 +36,10 @@ export interface MirrorCopy extends CopyPlace {
   readonly state: CopyState;
   /** When it stopped being fresh, RFC 3339. For people only: no rule reads a clock. */
   readonly staleSince?: string;
-  /** A person moves it away: it is replaced, and retired once no pod on its board uses it. */
+  /** It moves away: it is replaced, and retired once no pod on its board uses it. */
   readonly isLeaving?: true;
+  /** A person has moved it here: it stays even if the pod cannot run on this board. */
+  readonly isChosen?: true;
 }
 
 /** A board that has a volume open. The session is random, and good for one life of its storage daemon. */
@@ -123,6 +125,14 @@ export function withRecord(volume: PersistentVolume, record: MirrorRecord): Pers
 /** The board's copy; undefined when it has none. */
 export function copyOn({ copies }: MirrorRecord, board: string): MirrorCopy | undefined {
   return copies.find((copy) => copy.board === board);
+}
+
+/** The record with this board's copy marked for replacement. */
+export function leaving(record: MirrorRecord, board: string): MirrorRecord {
+  return {
+    ...record,
+    copies: record.copies.map((copy) => (copy.board === board ? { ...copy, isLeaving: true } : copy)),
+  };
 }
 
 /** Boards whose copies are in one of these states. */

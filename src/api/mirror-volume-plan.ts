@@ -12,7 +12,8 @@ import {
 } from './mirror-record.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from './objects.ts';
 import { annotationOf, classOfClaim, PROVISIONED_BY, referenceToClaim, requestedSize } from './persistent-volume.ts';
-import { mayRunOn } from './placement-rules.ts';
+import { suitsPod } from './placement-rules.ts';
+import { isPodTerminal } from './pod-facts.ts';
 import { parseUnits } from './quantity.ts';
 import { COPY_FROM } from './volume-copies.ts';
 
@@ -30,7 +31,12 @@ export interface MirrorFacts {
 /** Where a copy could be. */
 type Spot = Omit<MirrorCopy, 'state'>;
 
-/** Boards that are up and have room for a copy, the best first: beside the pod's other volumes, open to the pod, roomy. */
+/** Whether the volume's pods could run on the board, so that a copy there lets them start again. */
+export function suitsUsers(node: Node, { users }: MirrorFacts): boolean {
+  return users.every((pod) => isPodTerminal(pod) || suitsPod(pod, [], node));
+}
+
+/** Boards that are up and have room for a copy, the best first: suited to the pod, beside its other volumes, without taints, roomy. */
 export function spotsFor(bytes: number, facts: MirrorFacts): readonly Spot[] {
   const spots = facts.nodes.flatMap((node) => {
     const board = node.metadata?.name ?? '';
@@ -39,10 +45,10 @@ export function spotsFor(bytes: number, facts: MirrorFacts): readonly Spot[] {
     if (disk === undefined || free < bytes || !isConditionTrue(node, 'Ready')) return [];
     const siblings = facts.siblings.filter(({ metadata }) => metadata?.labels?.[copyLabel(board)] !== undefined).length;
     const isClosed = (node.spec?.taints ?? []).some(({ effect }) => effect !== 'PreferNoSchedule');
-    const isOpen = !isClosed && facts.users.every((pod) => mayRunOn(pod, [], node));
-    return [{ spot: { board, disk: disk.id, path: disk.path }, siblings, isOpen, free }];
+    const suits = Number(suitsUsers(node, facts));
+    return [{ spot: { board, disk: disk.id, path: disk.path }, suits, siblings, closed: Number(isClosed), free }];
   });
-  spots.sort((a, b) => b.siblings - a.siblings || Number(b.isOpen) - Number(a.isOpen) || b.free - a.free);
+  spots.sort((a, b) => b.suits - a.suits || b.siblings - a.siblings || a.closed - b.closed || b.free - a.free);
   return spots.map(({ spot }) => spot);
 }
 

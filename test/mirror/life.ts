@@ -163,6 +163,26 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
     await restarting(async () => bramble('claim', 'move', claim, '--to', peer));
     assert.equal(await field('pod', pod, '.spec.nodeName'), peer);
   },
+  /** A claim that is made while a worker is off has a copy on a control board, until the worker is back. */
+  async stopgap() {
+    const [{ writer, peer }, name, its] = [await untilMirrored(rack, app), `${app}-late`, new Ledger()];
+    await rack.pull(peer);
+    await rack.kubectl(['wait', 'node', peer, '--for=condition=Ready=Unknown']);
+    try {
+      await start(name, its, {});
+      assert.ok(control.includes((await untilMirrored(rack, name)).peer));
+      await rack.plug(peer);
+      await until(`the copy is on ${peer}`, async () => (await untilMirrored(rack, name)).peer === peer, PATIENT);
+      await untilMirrored(rack, app);
+      await restarting(async () => rack.pull(writer));
+      await its.goesOn(1);
+      assert.deepEqual(its.losses, []);
+    } finally {
+      its.close();
+      await rack.restore();
+      await rack.kubectl(['delete', 'statefulset', name, '--wait=false']);
+    }
+  },
   async trash() {
     await rack.kubectl(['scale', 'statefulset', app, '--replicas=0']);
     await rack.kubectl(['delete', 'pvc', claim]);

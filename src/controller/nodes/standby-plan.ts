@@ -4,8 +4,7 @@ import type { Container, Node, PersistentVolume, Pod } from '../../api/objects.t
 import { isPodTerminal } from '../../api/pod-facts.ts';
 import { isByDigest, standbyImagesOf } from '../../api/standby-images.ts';
 import { textHash } from '../../api/text-hash.ts';
-import { untoleratedTaint } from '../../api/toleration.ts';
-import { mayRunOn } from '../../api/placement-rules.ts';
+import { suitsPod } from '../../api/placement-rules.ts';
 
 /** Boards that keep an image ready for one workload. The scheduler favours them, but need not choose one. */
 const BOARDS_EACH = 2;
@@ -13,8 +12,6 @@ const BOARDS_EACH = 2;
 const SETTLED_MS = 120_000;
 /** Keeps a Node's annotation small. */
 const IMAGES_MAX = 64;
-/** Taints that come and go with a board's health change no plan. */
-const PASSING_TAINT = 'node.kubernetes.io/';
 
 interface Cluster {
   readonly pods: readonly Pod[];
@@ -82,14 +79,9 @@ function runningImages(pod: Pod): [string, string][] {
 
 /** Ranked by the image, so that workloads which share one share their standby boards too. */
 function standbyBoards(pod: Pod, volumes: readonly PersistentVolume[], nodes: readonly Node[]): readonly string[] {
-  const isOpen = ({ spec }: Node): boolean =>
-    untoleratedTaint(
-      spec?.taints?.filter(({ key }) => !key.startsWith(PASSING_TAINT)),
-      pod.spec?.tolerations,
-    ) === undefined;
   const weight = (board: string): string => `${textHash(`${pod.spec?.containers[0]?.image} ${board}`)}`;
   return nodes
-    .filter((node) => node.metadata?.name !== pod.spec?.nodeName && mayRunOn(pod, volumes, node) && isOpen(node))
+    .filter((node) => node.metadata?.name !== pod.spec?.nodeName && suitsPod(pod, volumes, node))
     .map(({ metadata }) => ({ board: metadata?.name ?? '', rank: weight(metadata?.name ?? '') }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
     .slice(0, BOARDS_EACH)

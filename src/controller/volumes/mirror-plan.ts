@@ -1,7 +1,7 @@
 import { conditionOf } from '../../api/condition.ts';
-import { boardsWith, copyOn, type MirrorRecord, recordOf } from '../../api/mirror-record.ts';
+import { boardsWith, copyOn, leaving, type MirrorRecord, recordOf } from '../../api/mirror-record.ts';
 import { giveUp, place, release, remove, type SeenRecord, type Verdict } from '../../api/mirror-rules.ts';
-import { type MirrorFacts, spotsFor } from '../../api/mirror-volume-plan.ts';
+import { type MirrorFacts, spotsFor, suitsUsers } from '../../api/mirror-volume-plan.ts';
 import { controllerRefOf, isDeleting } from '../../api/object-facts.ts';
 import type { Node, PersistentVolume, Pod } from '../../api/objects.ts';
 import { isPodTerminal } from '../../api/pod-facts.ts';
@@ -44,7 +44,26 @@ export function nextRecord(seen: SeenRecord, bytes: number, facts: MirrorFacts):
   }
   if (present.length < record.wanted && fresh.length > 0)
     steps.push(...spotsFor(bytes, facts).map((spot) => place(seen, spot)));
+  if (good.length === record.copies.length) steps.push(...movesToSuitedBoard(seen, bytes, facts));
   return steps.find((step) => typeof step === 'object');
+}
+
+/**
+ * A copy that was placed while a worker was away may lie where the pod cannot run, as on a control board. It keeps the data, but the pod
+ * could not start beside it. Such a copy moves once a board that suits the pod is open.
+ */
+function movesToSuitedBoard(seen: SeenRecord, bytes: number, facts: MirrorFacts): readonly Verdict[] {
+  const { copies, writer } = seen.record;
+  const suited = facts.nodes.filter((node) => suitsUsers(node, facts));
+  const others = copies.filter(({ board }) => board !== writer?.board);
+  const from = others.find(({ isChosen }) => isChosen !== true)?.board;
+  const canTakeOver = suited.some(({ metadata }) => others.some(({ board }) => board === metadata?.name));
+  if (writer === undefined || from === undefined || canTakeOver) return [];
+  // A cordoned board may be on its way out of the cluster.
+  const nodes = suited.filter(({ spec }) => spec?.unschedulable !== true);
+  return spotsFor(bytes, { ...facts, nodes }).map((spot) =>
+    place({ ...seen, record: leaving(seen.record, from) }, spot),
+  );
 }
 
 /**

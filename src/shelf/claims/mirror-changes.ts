@@ -34,14 +34,6 @@ export async function changeRecord(
   }
 }
 
-/** The record with this board's copy marked for replacement. */
-export function leaving(record: MirrorRecord, board: string): MirrorRecord {
-  return {
-    ...record,
-    copies: record.copies.map((copy) => (copy.board === board ? { ...copy, isLeaving: true } : copy)),
-  };
-}
-
 /** Waits for work of the boards, which may take hours. @param needs boards that it cannot do without @throws Error when they are silent */
 export async function untilRecord(
   client: ApiClient,

@@ -7,6 +7,7 @@ import {
   copyOn,
   isMirrored,
   isUsableOn,
+  leaving,
   type MirrorRecord,
   recordOf,
 } from '../../api/mirror-record.ts';
@@ -22,7 +23,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { nodes, persistentVolumes } from '../../client/resources.ts';
 import type { Progress } from '../progress.ts';
 import { whyPodsStay, withPodsStopped } from './claim-pods.ts';
-import { changeRecord, leaving, mustReadMirror, untilRecord } from './mirror-changes.ts';
+import { changeRecord, mustReadMirror, untilRecord } from './mirror-changes.ts';
 import { usersOf } from './volume-ahead.ts';
 
 interface MoveOptions {
@@ -74,8 +75,10 @@ export async function moveMirrored(
     )
       throw new Error(`the pods of claim ${name} may not run on ${to}: see its taints and their affinity`);
   }
-  if (spot !== undefined)
-    await changeRecord(client, volumeName, (seen) => place({ ...seen, record: leaving(seen.record, from) }, spot));
+  if (spot !== undefined) {
+    const copy = { ...spot, isChosen: true as const };
+    await changeRecord(client, volumeName, (seen) => place({ ...seen, record: leaving(seen.record, from) }, copy));
+  }
   await options.progress.stage(`fill ${name} on ${to}`, async () =>
     untilRecord(client, volumeName, { isSo: (now) => copyOn(now, to)?.state === 'fresh', needs: [to] }),
   );

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap';
-import { type CopyState, type MirrorRecord, recordOf, withRecord } from '../../../src/api/mirror-record.ts';
+import { type CopyState, leaving, type MirrorRecord, recordOf, withRecord } from '../../../src/api/mirror-record.ts';
 import type { Node, PersistentVolumeClaim, Pod, Volume } from '../../../src/api/objects.ts';
 import { defaultClassOf } from '../../../src/api/persistent-volume.ts';
 import {
@@ -16,7 +16,7 @@ import { createLocalProvisioner } from '../../../src/controller/volumes/local-pr
 import { createLocalStorage } from '../../../src/controller/volumes/local-storage.ts';
 import { createMirrorFailover } from '../../../src/controller/volumes/mirror-failover.ts';
 import { createMirrorProvisioner } from '../../../src/controller/volumes/mirror-provisioner.ts';
-import { changeRecord, leaving } from '../../../src/shelf/claims/mirror-changes.ts';
+import { changeRecord } from '../../../src/shelf/claims/mirror-changes.ts';
 import { boardWithDisk, mirroredVolumeOf, mirrorRecord } from '../../fake/mirror-objects.ts';
 import { claimOf } from '../../fake/storage-objects.ts';
 import { startCluster } from '../cluster.ts';
@@ -175,6 +175,48 @@ void t.test('a copy whose board stays away is replaced, and retired only when it
   await shelf.settle();
   t.same(await shelf.copies(), ['w1 fresh', 'w2 retired', 'w3 fresh']);
 });
+
+const tainted = (name: string, key: string, unschedulable = false): Node => ({
+  ...boardWithDisk(name, name.startsWith('c') ? 20 : 10),
+  spec: { taints: [{ key, effect: 'NoSchedule' }], unschedulable },
+});
+const CONTROL = tainted('c1', 'node-role.kubernetes.io/control-plane');
+const CORDONED = tainted('w2', 'node.kubernetes.io/unschedulable', true);
+
+void t.test('a new copy goes to a cordoned worker rather than to a board where the pod can never run', async (t) => {
+  const shelf = await shelfOf(t, [CONTROL, boardWithDisk('w1'), CORDONED]);
+  shelf.client.seed(pods, podOf(['one']));
+  shelf.client.seed(persistentVolumeClaims, newClaim('one', '4Gi'));
+  await shelf.settle();
+  t.same(await shelf.copies('pvc-one'), ['w1 partial', 'w2 partial']);
+});
+
+void t.test(
+  'a copy on a board where the pod cannot run moves to a worker, unless the owner has put it there',
+  async (t) => {
+    const record = mirrorRecord({ w1: 'fresh', c1: 'fresh' }, 'w1');
+    const chosen = { ...record, copies: record.copies.map((copy) => ({ ...copy, isChosen: true as const })) };
+    const cases: readonly [string, MirrorRecord, Node, string][] = [
+      ['an open worker', record, boardWithDisk('w2'), 'w1 fresh,c1 fresh,w2 partial'],
+      ['a cordoned worker', record, CORDONED, 'w1 fresh,c1 fresh'],
+      ["the owner's choice", chosen, boardWithDisk('w2'), 'w1 fresh,c1 fresh'],
+      [
+        'a copy beside which it can run',
+        mirrorRecord({ w1: 'fresh', w2: 'fresh' }, 'w1'),
+        CORDONED,
+        'w1 fresh,w2 fresh',
+      ],
+    ];
+    for (const [what, given, worker, expected] of cases) {
+      const shelf = await shelfOf(t, [CONTROL, boardWithDisk('w1'), worker]);
+      shelf.client.seed(pods, podOf(['data'], { nodeName: 'w1' }));
+      await shelf.settle();
+      shelf.bind(given);
+      await shelf.settle();
+      t.equal((await shelf.copies())?.join(), expected, what);
+    }
+  },
+);
 
 void t.test('a pod that waits on a board without a copy is replaced', async (t) => {
   const shelf = await shelfOf(

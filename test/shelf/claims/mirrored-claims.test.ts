@@ -94,6 +94,7 @@ void t.test('moveClaim() places a copy, and waits until it is fresh', async (t) 
       ['w3', 'partial', false],
     ],
   );
+  t.equal(placed.copies[2]?.isChosen, true, 'the controller is to leave it there');
   await changeRecord(client, 'v', () => ({
     ...placed,
     copies: placed.copies.map((copy) => ({ ...copy, state: 'fresh' })),
