@@ -146,6 +146,9 @@ async function checkImages(app: string): Promise<void> {
 }
 
 try {
+  // Copies go to other boards than the workers while those are not back.
+  const taints = ['get', 'nodes', ...boards, '--output=jsonpath={..taints}'];
+  await until('the workers are ready', async () => (await rack.kubectl(taints)) === '', PATIENT);
   for (const app of apps) {
     const ledger = `${rack.layout.hostAddress} ${await app.ledger.listen(rack.layout.hostAddress)}`;
     await rack.kubectl(['apply', '-f', '-'], mirroredApp({ ...app, ledger, boards }));
