@@ -162,7 +162,8 @@ try {
     );
   // One more start, so that the last round's writes are counted too.
   const starts = apps.map(({ ledger }) => ledger.starts);
-  await rack.kubectl(['delete', 'pod', ...apps.map(({ name }) => `${name}-0`)]);
+  // kubectl's own wait can mistake a pod's successor of the same name for the pod.
+  await rack.kubectl(['delete', 'pod', '--wait=false', ...apps.map(({ name }) => `${name}-0`)]);
   await Promise.all(apps.map(async ({ ledger }, index) => ledger.goesOn(starts[index])));
   await Promise.all(apps.map(async ({ name }) => checkImages(name)));
   problems.push(...apps.flatMap(({ name, ledger }) => ledger.losses.map((loss) => `${name}: ${loss}`)));
