@@ -36,6 +36,6 @@ export async function mendFileSystem(disk: string): Promise<Mending | undefined>
   const words = `${stdout} ${stderr}`.replaceAll(`${disk}: `, '').replaceAll(/\s+/g, ' ').trim().slice(-WORDS_MAX);
   return {
     isMended: false,
-    message: `e2fsck cannot repair the file system; restore the claim from a backup: ${words}`,
+    message: `e2fsck could not repair the file system; if this repeats, restore the claim from a backup: ${words}`,
   };
 }
