@@ -6,7 +6,7 @@ import { runApiServer } from '../apiserver/run-apiserver.ts';
 import { type ControlKeys, readControlKeys, ringKeyFile, ROTATION_FILES } from '../bootstrap/authorities.ts';
 import { sharedApiNames } from '../bootstrap/board-certificates.ts';
 import { keyPair } from '../bootstrap/board-files.ts';
-import { labelControlBoard } from '../bootstrap/control-label.ts';
+import { keepControlLabel } from '../bootstrap/control-label.ts';
 import { announcementOf } from '../bootstrap/discovery.ts';
 import { readHeardBoards } from '../bootstrap/heard-boards.ts';
 import {
@@ -279,7 +279,7 @@ async function controllers(
   }
 }
 
-/** Tried until it has been done once; then this part has nothing more to do. */
+/** Publishes what boards need, once; then keeps the role on this board's Node. */
 async function publish(board: Board, keys: ControlKeys, signal: AbortSignal): Promise<void> {
   const { files, config } = board;
   const log = board.log.part('publish');
@@ -296,13 +296,12 @@ async function publish(board: Board, keys: ControlKeys, signal: AbortSignal): Pr
       if (!done) await pause(systemClock, PUBLISH_AGAIN_MS, signal);
     }
     if (!signal.aborted) await liftOwnRemoval(client, board, signal);
-    if (!signal.aborted) await labelControlBoard(client, config.name, signal);
+    if (!signal.aborted) await keepControlLabel(client, config.name, log, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
     client.close();
   }
-  await untilAborted(signal);
 }
 
 async function networkSettings(board: Board, signal: AbortSignal): Promise<void> {
