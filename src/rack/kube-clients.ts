@@ -5,7 +5,7 @@ import { execAny } from '../host/exec.ts';
 import { execOnBoard } from './board-exec.ts';
 import { debianArchitecture } from './base-tree.ts';
 import { API_PORT } from './host-ruleset.ts';
-import type { Layout } from './layout.ts';
+import type { Board, Layout } from './layout.ts';
 import { Patience } from './patience.ts';
 import { RackError } from './rack-error.ts';
 import { boardPaths } from './rack-paths.ts';
@@ -16,6 +16,7 @@ const STILL_MS = 600_000;
 /** Time limit of one question, on a machine where a program takes long to start. A board that does not answer is asked again. */
 const ASK_TIMEOUT_MS = 60_000;
 const POLL_MS = 500;
+const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane';
 
 const LOADERS = {
   amd64: { loader: 'lib64/ld-linux-x86-64.so.2', libraries: 'usr/lib/x86_64-linux-gnu' },
@@ -81,7 +82,7 @@ export async function kubectl(
   return execAny([join(paths.bin, 'kubectl'), `--kubeconfig=${paths.kubeconfig}`, cache, ...argv], options);
 }
 
-/** Waits until every board is a Node that is Ready. @throws RackError that names those which are not */
+/** Waits until every board is a Node that is Ready and has its role. @throws RackError that names those which are not */
 export async function waitForNodes(
   paths: RackPaths,
   layout: Layout,
@@ -92,7 +93,7 @@ export async function waitForNodes(
   for (;;) {
     const argv = ['get', 'nodes', '--output=json', '--request-timeout=10s'];
     const { code, stdout, stderr } = await kubectl(paths, argv, { timeoutMs: ASK_TIMEOUT_MS, signal });
-    const { known, ready } = code === 0 ? readNodes(stdout) : { known: 0, ready: new Set<string>() };
+    const { known, ready } = code === 0 ? readNodes(stdout, layout) : { known: 0, ready: new Set<string>() };
     const missing = layout.boards.map(({ name }) => name).filter((name) => !ready.has(name));
     const why = code === 0 ? '' : ` (${lastLine(stderr) || `kubectl ended with ${code}`})`;
     onProgress(`${ready.size} of ${layout.boards.length}${why}`);
@@ -114,12 +115,23 @@ async function keysMade(paths: RackPaths, board: string): Promise<number> {
   return (await readdir(pki).catch(() => [])).length;
 }
 
-/** Reads a NodeList: how many Nodes there are, and the names of those whose Ready condition is True. */
-export function readNodes(nodeList: string): { readonly known: number; readonly ready: Set<string> } {
+/**
+ * Reads a NodeList: how many Nodes there are, and the names of those that are Ready. A control board counts once it has its role,
+ * which its API server may give it after its agent has reported.
+ */
+export function readNodes(nodeList: string, layout: Layout): { readonly known: number; readonly ready: Set<string> } {
   const { items } = JSON.parse(nodeList) as {
-    items: { metadata: { name: string }; status?: { conditions?: { type: string; status: string }[] } }[];
+    items: {
+      metadata: { name: string; labels?: Record<string, string> };
+      status?: { conditions?: { type: string; status: string }[] };
+    }[];
   };
-  const isReady = (node: (typeof items)[number]): boolean =>
-    node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
-  return { known: items.length, ready: new Set(items.filter(isReady).map((node) => node.metadata.name)) };
+  const isReady = ({ name, role }: Board): boolean => {
+    const node = items.find(({ metadata }) => metadata.name === name);
+    const hasRole = role !== 'control' || node?.metadata.labels?.[CONTROL_ROLE] !== undefined;
+    return (
+      hasRole && (node?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false)
+    );
+  };
+  return { known: items.length, ready: new Set(layout.boards.filter(isReady).map(({ name }) => name)) };
 }

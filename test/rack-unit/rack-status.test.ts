@@ -43,16 +43,18 @@ void t.test('parseMembers() joins etcdctl’s two answers; a member that is sile
   t.end();
 });
 
-void t.test('readNodes() counts Nodes, and as ready only those whose Ready condition is True', (t) => {
-  const node = (name: string, status: string): object => ({
-    metadata: { name },
+void t.test('readNodes() counts Nodes, and as ready only those that are Ready and have their role', (t) => {
+  const node = (name: string, status: string, labels = {}): object => ({
+    metadata: { name, labels },
     status: { conditions: [{ type: 'Ready', status }] },
   });
-  const list = JSON.stringify({ items: [node('c1', 'True'), node('w1', 'Unknown'), { metadata: { name: 'w2' } }] });
+  const control = [node('c1', 'True', { 'node-role.kubernetes.io/control-plane': '' }), node('c2', 'True')];
+  const workers = [node('w1', 'Unknown'), { metadata: { name: 'w2' } }, node('w3', 'True')];
+  const layout = planLayout({ ...DEFAULT_OPTIONS, workers: 3 });
 
-  const { known, ready } = readNodes(list);
-  t.same([...ready], ['c1']);
-  t.equal(known, 3);
+  const { known, ready } = readNodes(JSON.stringify({ items: [...control, ...workers] }), layout);
+  t.same([...ready], ['c1', 'w3']);
+  t.equal(known, 5);
   t.end();
 });
 
