@@ -12,8 +12,12 @@ const LIMIT_BYTES = 8 * 2 ** 20;
 export async function limitDirtyPages(loopDevice: string): Promise<void> {
   if (!/^\d+:memory:/m.test(await readFile('/proc/self/cgroup', 'utf8'))) return;
   const folder = await settingsOf(loopDevice);
+  // A lower bound that an earlier user has left could be above the new limit, which the kernel would refuse.
+  await writeFile(`${folder}/min_ratio`, '0');
   await writeFile(`${folder}/max_bytes`, String(LIMIT_BYTES));
   await writeFile(`${folder}/strict_limit`, '1');
+  // Without a lower bound, a device that has written little of late gets a fraction of its limit, and large writes lose a third.
+  await writeFile(`${folder}/min_ratio_fine`, await readFile(`${folder}/max_ratio_fine`));
 }
 
 /** Takes the limit back, before the device is freed: its next user would inherit it. Never rejects. */
@@ -21,6 +25,7 @@ export async function unlimitDirtyPages(loopDevice: string): Promise<void> {
   try {
     const folder = await settingsOf(loopDevice);
     await writeFile(`${folder}/strict_limit`, '0');
+    await writeFile(`${folder}/min_ratio`, '0');
     await writeFile(`${folder}/max_ratio`, '100');
   } catch {
     // Then none was set.
