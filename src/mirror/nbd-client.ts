@@ -19,6 +19,11 @@ import {
 /** Name of the one export of each storage daemon. */
 export const EXPORT_NAME = 'image';
 
+/** A request's flags lie above its command. */
+const FUA_FLAG = 1 << 16;
+/** SEND_FUA as well. A server without it would take the flag for nothing. */
+const CAN_FLUSH_AND_FUA = CAN_FLUSH | 8;
+
 /** The server's disk has failed a request. */
 export class DiskError extends Error {}
 
@@ -67,9 +72,9 @@ export class NbdClient {
     return this.#request(COMMAND.read, offset, length);
   }
 
-  /** Settles when the server has the bytes; they are on its disk after the next flush. */
-  async write(offset: number, data: Buffer): Promise<void> {
-    await this.#request(COMMAND.write, offset, data.length, data);
+  /** Settles when the server has the bytes; they are on its disk after the next flush, or with `isDurable` at once. */
+  async write(offset: number, data: Buffer, isDurable = false): Promise<void> {
+    await this.#request(isDurable ? FUA_FLAG | COMMAND.write : COMMAND.write, offset, data.length, data);
   }
 
   /** Settles when all writes that had settled before the call are on the disk. */
@@ -91,7 +96,7 @@ export class NbdClient {
     const cookie = (this.#requests += 1);
     const header = Buffer.allocUnsafe(REQUEST_BYTES);
     header.writeUInt32BE(REQUEST_MAGIC, 0);
-    header.writeUInt32BE(command, 4); // after two bytes of flags
+    header.writeUInt32BE(command, 4);
     header.writeBigUInt64BE(BigInt(cookie), 8);
     header.writeBigUInt64BE(BigInt(offset), 16);
     header.writeUInt32BE(length, 24);
@@ -109,7 +114,7 @@ export class NbdClient {
     this.#stream.write(Buffer.concat([bigEndian(HANDSHAKE_FLAGS, 4), ...option]));
     const facts = yield 10;
     if (facts.readBigUInt64BE(0) < bytes) throw new Error('its image is too small');
-    if ((facts.readUInt16BE(8) & CAN_FLUSH) !== CAN_FLUSH) throw new Error('it cannot flush');
+    if ((facts.readUInt16BE(8) & CAN_FLUSH_AND_FUA) !== CAN_FLUSH_AND_FUA) throw new Error('it cannot flush');
     for (const sendNow of this.#early ?? []) sendNow();
     this.#early = undefined;
     for (;;) {

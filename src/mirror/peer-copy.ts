@@ -1,8 +1,9 @@
 import { BlockSet, type Range } from './block-set.ts';
+import { type CachingDisk, LoneWrites } from './lone-writes.ts';
 import type { Leg } from './nbd-leg.ts';
 
 /** A connection to another board's copy. Once a call has failed, all later ones fail. */
-export interface Link extends Leg {
+export interface Link extends CachingDisk {
   /** Gives the reason once it has ended. */
   readonly ended: Promise<Error>;
   close(): void;
@@ -30,7 +31,7 @@ export class PeerCopy implements Leg {
   readonly #unflushed = new Set<Unflushed>();
   #behind: BlockSet;
   /** Set for as long as the record may call the copy fresh. */
-  #link: Link | undefined;
+  #required: { readonly link: Link; readonly leg: Leg } | undefined;
   #losing: Promise<void> | undefined;
 
   /** @param markStale settles once the record says so, and the writer's note too; rejects when that can never be */
@@ -42,12 +43,12 @@ export class PeerCopy implements Leg {
 
   /** Whether writes wait for this copy. */
   get isRequired(): boolean {
-    return this.#link !== undefined;
+    return this.#required !== undefined;
   }
 
   /** Whether writes go by this link, and it has not failed. */
   isLinkedBy(link: Link): boolean {
-    return this.#link === link && this.#losing === undefined;
+    return this.#required?.link === link && this.#losing === undefined;
   }
 
   /** Bytes that a repair would have to send. */
@@ -57,7 +58,7 @@ export class PeerCopy implements Leg {
 
   /** Has all writes wait for the copy from now on. It must be identical to ours, and no write under way. */
   require(link: Link): void {
-    this.#link = link;
+    this.#required = { link, leg: new LoneWrites(link) };
     this.#losing = undefined;
     // The writer learns from markStale itself when that fails.
     void link.ended.then(async (why) => this.#lose(link, why)).catch(() => undefined);
@@ -76,36 +77,36 @@ export class PeerCopy implements Leg {
   }
 
   async write(offset: number, data: Buffer): Promise<void> {
-    const [link, range] = [this.#link, { offset, length: data.length, isWritten: false }];
-    if (link === undefined || this.#losing !== undefined || this.#unflushed.size >= UNFLUSHED_MAX)
+    const [required, range] = [this.#required, { offset, length: data.length, isWritten: false }];
+    if (required === undefined || this.#losing !== undefined || this.#unflushed.size >= UNFLUSHED_MAX)
       this.#behind.add(range);
     else this.#unflushed.add(range);
-    if (link === undefined) return;
-    await link.write(offset, data).catch(async (why: Error) => this.#lose(link, why));
+    if (required === undefined) return;
+    await required.leg.write(offset, data).catch(async (why: Error) => this.#lose(required.link, why));
     range.isWritten = true;
   }
 
   async flush(): Promise<void> {
-    const link = this.#link;
-    if (link === undefined) return;
+    if (this.#required === undefined) return;
+    const { link, leg } = this.#required;
     const covered = [...this.#unflushed].filter(({ isWritten }) => isWritten);
-    await link.flush().catch(async (why: Error) => this.#lose(link, why));
+    await leg.flush().catch(async (why: Error) => this.#lose(link, why));
     for (const range of covered) this.#unflushed.delete(range);
   }
 
   /** Gives the copy up although it answers. */
   async drop(why: Error): Promise<void> {
-    if (this.#link !== undefined) await this.#lose(this.#link, why);
+    if (this.#required !== undefined) await this.#lose(this.#required.link, why);
   }
 
   async #lose(link: Link, why: Error): Promise<void> {
-    if (this.#link !== link) return;
+    if (this.#required?.link !== link) return;
     this.#losing ??= (async () => {
       link.close();
       for (const range of this.#unflushed) this.#behind.add(range);
       this.#unflushed.clear();
       await this.#markStale(why);
-      this.#link = undefined;
+      this.#required = undefined;
     })();
     return this.#losing;
   }

@@ -59,8 +59,8 @@ export class PeerLink implements Link {
     return this.#watched(this.#nbd.read(offset, length));
   }
 
-  write(offset: number, data: Buffer): Promise<void> {
-    return this.#watched(this.#nbd.write(offset, data));
+  write(offset: number, data: Buffer, isDurable = false): Promise<void> {
+    return this.#watched(this.#nbd.write(offset, data, isDurable));
   }
 
   flush(): Promise<void> {

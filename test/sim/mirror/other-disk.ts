@@ -34,11 +34,13 @@ export class OtherDisk {
   readonly cached = new Uint32Array(BLOCKS);
   readonly flushed = new Uint32Array(BLOCKS);
   readonly #agenda: Agenda;
+  readonly #heedsFua: boolean;
   /** The one link that it serves. */
   #served: Link | undefined;
 
-  constructor(agenda: Agenda) {
+  constructor(agenda: Agenda, heedsFua: boolean) {
     this.#agenda = agenda;
+    this.#heedsFua = heedsFua;
   }
 
   link(): Link {
@@ -57,8 +59,8 @@ export class OtherDisk {
     const link: Link = {
       ended: ended.promise,
       close: () => ended.resolve(new Error('the link is closed')),
-      write: async (offset, data) =>
-        Promise.race([failed, carryOut(() => this.cached.set(new Uint32Array(data.buffer), offset / BLOCK_BYTES))]),
+      write: async (offset, data, isDurable) =>
+        Promise.race([failed, carryOut(() => this.#write(offset, data, isDurable === true))]),
       flush: async () => Promise.race([failed, carryOut(() => this.flushed.set(this.cached))]),
     };
     return (this.#served = link);
@@ -69,5 +71,11 @@ export class OtherDisk {
     this.#served = undefined;
     for (const [index, value] of this.cached.entries()) if (random.oneIn(2)) this.flushed[index] = value;
     this.cached.set(this.flushed);
+  }
+
+  #write(offset: number, data: Buffer, isDurable: boolean): void {
+    const blocks = new Uint32Array(data.buffer);
+    this.cached.set(blocks, offset / BLOCK_BYTES);
+    if (isDurable && this.#heedsFua) this.flushed.set(blocks, offset / BLOCK_BYTES);
   }
 }

@@ -1,4 +1,4 @@
-/** The product's own `WriteBehind`, `PeerCopy` and `resync`, joined as `Writer` joins them, between a pod and a board that loses power. */
+/** The product's own `WriteBehind`, `PeerCopy`, `LoneWrites` and `resync`, joined as in `Writer`, between a pod and a board that loses power. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { PeerCopy } from '../../../src/mirror/peer-copy.ts';
 import { resync, type ResyncOptions } from '../../../src/mirror/resync.ts';
@@ -17,6 +17,7 @@ export const PATH_SLIPS = [
   'goes alone before the record says stale',
   'forgets the blocks of a repair that failed',
   'repairs without stopping the pod',
+  'leaves a lone write in the cache',
 ] as const;
 
 type PathSlip = (typeof PATH_SLIPS)[number];
@@ -40,7 +41,7 @@ class WritePath {
     const peer = this.#peer;
     [this.#random, this.#slip] = [random, slip];
     this.agenda = new Agenda(random);
-    this.other = new OtherDisk(this.agenda);
+    this.other = new OtherDisk(this.agenda, slip !== 'leaves a lone write in the cache');
     this.#behind = new WriteBehind({
       write: async (offset, data) => peer.write(offset, data),
       flush: async () => peer.flush(),
@@ -52,8 +53,10 @@ class WritePath {
   }
 
   async runPod(): Promise<never> {
+    // With 2, many flushes follow a single write.
+    const flushEvery = this.#random.pick([2, 6, 6]) ?? 0;
     for (let value = 1; ; value += 1)
-      await this.#turns.run('', async () => (this.#random.oneIn(6) ? this.#flush() : this.#write(value)));
+      await this.#turns.run('', async () => (this.#random.oneIn(flushEvery) ? this.#flush() : this.#write(value)));
   }
 
   async runRepairs(): Promise<never> {
