@@ -72,7 +72,9 @@ export function sender(stream: Writable): (header: Buffer, payload?: Buffer | vo
     else stream.write(sending.bytes, sendNext);
   };
   return (header, payload) => {
-    if (!payload) slices.push({ bytes: header });
+    // A write without a callback spares Node a turn of its tick queue.
+    if (!payload && sending === undefined) stream.write(header);
+    else if (!payload) slices.push({ bytes: header });
     else if (payload.length < SLICE_BYTES) slices.push({ bytes: Buffer.concat([header, payload]), isCopy: true });
     else {
       slices.push({ bytes: header });

@@ -94,6 +94,12 @@ export class Replica {
 /** As pipe(), but the TLS records of a large write that have arrived together go on in one system call. */
 function forward(from: Duplex, to: Duplex): void {
   from.on('data', (chunk: Buffer) => {
+    if (chunk.length < RECORD_BYTES && to.writableLength === 0) {
+      // Without a callback, as in `sender`. The socket nearly always takes the bytes at once.
+      to.write(chunk);
+      if (to.writableLength === 0) freeSpent(chunk);
+      return;
+    }
     if (chunk.length >= RECORD_BYTES && to.writableCorked === 0) {
       to.cork();
       setImmediate(() => to.uncork());
