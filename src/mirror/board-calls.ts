@@ -4,10 +4,12 @@ import {
   connect,
   createSecureContext,
   createServer,
+  type SecureContext,
   type SecureContextOptions,
   type Server,
   type TLSSocket,
 } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import { callByLine } from '../wire/line-call.ts';
 
 /** Where boards listen for each other. */
@@ -42,10 +44,11 @@ export function boardCaller(
   identity: MirrorIdentity,
   addressOf: (board: string) => Promise<{ readonly host: string; readonly port: number }>,
 ): CallBoard {
+  const context = currentContext(() => tlsOptions(identity.certFile, identity.keyFile, identity.caFile));
   return async (board, request, timeoutMs) => {
     const socket = connect({
       ...(await addressOf(board)),
-      ...tlsOptions(identity.certFile, identity.keyFile, identity.caFile),
+      secureContext: context(),
       servername: 'mirror',
       checkServerIdentity: (_host, { subject }) =>
         boardOf(subject) === board ? undefined : new Error(`the certificate is not that of ${board}`),
@@ -61,6 +64,7 @@ export function createBoardServer(
 ): Server {
   const options = (): SecureContextOptions =>
     tlsOptions(identity.servingCertFile, identity.servingKeyFile, identity.caFile);
+  const context = currentContext(options);
   const server = createServer({
     ...options(),
     requestCert: true,
@@ -69,7 +73,7 @@ export function createBoardServer(
     noDelay: true,
     SNICallback(_name, done) {
       try {
-        done(null, createSecureContext(options()));
+        done(null, context());
       } catch (error) {
         done(error as Error);
       }
@@ -88,6 +92,17 @@ function boardOf(subject: { readonly CN?: unknown; readonly O?: unknown } | unde
   const isNode = [subject?.O].flat().includes('system:nodes');
   const name = subject?.CN;
   return isNode && typeof name === 'string' && name.startsWith(NODE_USER) ? name.slice(NODE_USER.length) : undefined;
+}
+
+/** Connections share one context until the files change: each would hold its own for as long as its volume is open. */
+function currentContext(read: () => SecureContextOptions): () => SecureContext {
+  let last: { readonly options: SecureContextOptions; readonly context: SecureContext } | undefined;
+  return () => {
+    const options = read();
+    if (last === undefined || !isDeepStrictEqual(options, last.options))
+      last = { options, context: createSecureContext(options) };
+    return last.context;
+  };
 }
 
 function tlsOptions(certFile: string, keyFile: string, caFile: string): SecureContextOptions {

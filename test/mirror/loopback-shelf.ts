@@ -77,6 +77,7 @@ export const NODE_FLAGS = [
   '--expose-gc',
   '--max-semi-space-size=2',
   '--max-old-space-size=100',
+  '--v8-pool-size=1',
   '--no-sparkplug',
   '--no-parallel-scavenge',
   '--no-opt',
