@@ -2,9 +2,10 @@
  * A mirrored volume beside a plain folder of the same disk, as the class `local` has it. Both boards are on this machine, and
  * its loopback is held to a gigabit. As root, after a first `npm run up`, with the package postgresql.
  *
- *   node bench/mirrored.ts                   all of the following but the last
+ *   node bench/mirrored.ts                   all of the following but the last two
  *   node bench/mirrored.ts --only machine    time, processor time and bytes on this machine's disk; or on the models `ssd`, `card`
  *   node bench/mirrored.ts --only rest       memory and work at rest, with eight volumes
+ *   node bench/mirrored.ts --dirty-limit     keeps the limit on dirty pages that volumes have under cgroup v1, as on some racks
  *   node bench/mirrored.ts --memory 160      writes three times as many MiB, with writer and daemons held to them
  */
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
@@ -13,6 +14,7 @@ import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { unlimitDirtyPages } from '../src/host/dirty-limit.ts';
 import { exec, execAny } from '../src/host/exec.ts';
 import { ForgetfulDisk, type Pace } from '../test/fake/forgetful-disk.ts';
 import { enterOwnMounts, type LoopbackShelf, startShelf, whyNoShelf } from '../test/mirror/loopback-shelf.ts';
@@ -34,8 +36,11 @@ const TURNS = 3;
 /** The part gives memory back when it has been quiet for a while. */
 const TRIMMED_MS = 40_000;
 const BOARDS = ['a', 'b'];
+const MEMORY_AIM_MB = 40;
 
-const { values } = parseArgs({ options: { memory: { type: 'string' }, only: { type: 'string' } } });
+const { values } = parseArgs({
+  options: { memory: { type: 'string' }, only: { type: 'string' }, 'dirty-limit': { type: 'boolean' } },
+});
 const why = whyNoShelf();
 if (why !== false) {
   console.log(`skipped: ${why}`);
@@ -53,6 +58,14 @@ function processesOf(board: string): readonly number[] {
 function sumOf(pids: readonly number[], file: string, field: string): number {
   const pattern = new RegExp(`^${field}:\\s+(\\d+)`, 'm');
   return pids.reduce((sum, pid) => sum + Number(pattern.exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1]), 0);
+}
+
+/** The process's share of the read-only pages of `node`, which a board holds for its agent anyway. */
+function nodeCodeKiB(pid: number): number {
+  return readFileSync(`/proc/${pid}/smaps`, 'utf8')
+    .split(/\n(?=[\da-f]+-)/)
+    .filter((mapping) => /^\S+ r-/.test(mapping) && mapping.includes(` ${process.execPath}\n`))
+    .reduce((sum, mapping) => sum + Number(/^Pss:\s+(\d+)/m.exec(mapping)?.[1]), 0);
 }
 
 /** Bytes that the device below a board's disk has been sent, by the kernel's count. */
@@ -100,6 +113,9 @@ async function inTurns(workload: Workload, folders: readonly string[], hasBytes:
 async function compare(disk: string, hasBytes: boolean): Promise<void> {
   const folders = [join(shelf.dir('a'), 'disk/plain'), await shelf.mount('a', await shelf.create('512Mi'))];
   await mkdir(folders[0] ?? '');
+  // Boards have cgroup v2, where a volume has no limit on dirty pages. Nor has the plain folder.
+  const { stdout: device } = await exec(['findmnt', '--noheadings', '--output=SOURCE', '--target', folders[1] ?? '']);
+  if (values['dirty-limit'] !== true) await unlimitDirtyPages(device.trim());
   for (const workload of WORKLOADS) {
     const [plain, mirrored] = await inTurns(workload, folders, hasBytes);
     if (plain === undefined || mirrored === undefined) continue;
@@ -130,8 +146,10 @@ async function atRest(): Promise<void> {
     const [own, theirs, all] = [[part], daemons, [part, ...daemons]].map((pids) =>
       ['Pss', 'Pss_Anon'].map((field) => Math.round(sumOf(pids, 'smaps_rollup', field) / 1024)).join('/'),
     );
+    const mb = ((sumOf([part, ...daemons], 'smaps_rollup', 'Pss') - nodeCodeKiB(part)) * 1024) / 1e6;
     console.log(
-      `the board that ${role} eight: ${all} MiB; daemons ${theirs}, the part ${own} (PSS/of which anonymous)`,
+      `the board that ${role} eight: ${all} MiB; daemons ${theirs}, the part ${own} (PSS/of which anonymous); ` +
+        `${mb.toFixed(1)} MB without Node's code, ${(mb / MEMORY_AIM_MB).toFixed(2)} × the aim`,
     );
   }
 }
