@@ -12,6 +12,7 @@ import type { ClaimedVolume, VolumeHost } from '../../src/kubelet/volumes/volume
 import { systemClock } from '../../src/process/clock.ts';
 import { MirroredVolumes } from '../../src/provisioner/mirrored-volumes.ts';
 import { describeDeleted } from '../../src/provisioner/volume-folders.ts';
+import { ForgetfulDisk } from '../fake/forgetful-disk.ts';
 import { until } from '../rack/harness.ts';
 import { JournalDisk } from './journal-disk.ts';
 import { enterOwnMounts, startShelf, WAIT, whyNoShelf } from './loopback-shelf.ts';
@@ -215,4 +216,21 @@ void t.test('a mirrored volume, on real storage daemons', { skip, timeout: 300_0
   await hasAll(await shelf.mount('b', 'pvc-again'), writer, 'from where it comes back');
   await shelf.untilFresh('pvc-again', 'a', 'b');
   t.same(await readdir(join(shelf.dir('a'), 'disk/.trash')), [], 'on both');
+});
+
+void t.test('commits of one write each are on the other disk', { skip, timeout: 300_000 }, async (t) => {
+  const shelf = await startShelf(['a', 'b'], { disks: { Kind: ForgetfulDisk, mib: 64 } });
+  t.teardown(async () => shelf.close());
+  const volume = await shelf.create('32Mi');
+  const log = join(await shelf.mount('a', volume), 'log');
+  await shelf.untilFresh(volume, 'a', 'b');
+  const commits = 'x'.repeat(32 * 4096);
+  await exec(['dd', 'if=/dev/zero', `of=${log}`, 'bs=4k', 'count=32', 'conv=fsync']);
+  // Overwrites leave the journal alone, whose flush would cover them.
+  await exec(['dd', `of=${log}`, 'bs=4k', 'iflag=fullblock', 'oflag=dsync', 'conv=notrunc'], { input: commits });
+  await Promise.all([shelf.pull('b'), shelf.pull('a')]);
+  shelf.plug('b');
+  await shelf.fence(volume);
+  const { stdout } = await exec(['cat', join(await shelf.mount('b', volume), 'log')]);
+  t.equal(stdout.replaceAll('\0', '').length, commits.length);
 });
