@@ -4,7 +4,7 @@ network: 192.168.1.0/24 # your home's: addresses outside it are refused
 # All addresses below must lie outside the range that your router gives out.
 api: 192.168.1.50 # kubectl speaks to this one, whichever board holds it
 loadBalancer: 192.168.1.200-192.168.1.219 # for Services that your home is to reach
-# defaultClass: mirrored # claims that name no class outlive their board: docs/mirrored.md
+defaultClass: mirrored # claims outlive their board (docs/mirrored.md); write local for one board, or for boards on Wi-Fi
 user: pi # who logs in to the boards
 # For cards of `bramble flash`; cards that you made in Raspberry Pi Imager need none of it.
 # sshKeys: ['a line of ~/.ssh/id_ed25519.pub']

@@ -9,7 +9,13 @@ const EXAMPLE = join(import.meta.dirname, '../../ansible/bramble-example.yaml');
 void t.test('the example becomes the inventory of its boards', async (t) => {
   const inventory = JSON.parse(shelfInventory(await loadShelfFile(EXAMPLE), '/home/ann')) as unknown;
   t.match(inventory, {
-    all: { vars: { ansible_user: 'pi', bramble_release: '/home/ann/dist/bramble-arm64.tar.gz' } },
+    all: {
+      vars: {
+        ansible_user: 'pi',
+        bramble_default_class: 'mirrored',
+        bramble_release: '/home/ann/dist/bramble-arm64.tar.gz',
+      },
+    },
     control: { hosts: { c1: { ansible_host: '192.168.1.51' }, c3: Object } },
     workers: { hosts: { w2: { bramble_labels: { 'example.com/disk': 'nvme' } } } },
   });
