@@ -184,6 +184,8 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
     }
   },
   async trash() {
+    // Only fresh copies go to the trash, and the step before may have pulled a plug.
+    await untilMirrored(rack, app);
     await rack.kubectl(['scale', 'statefulset', app, '--replicas=0']);
     await rack.kubectl(['delete', 'pvc', claim]);
     const isListed = async (): Promise<boolean> =>
